@@ -1,3 +1,4 @@
+import { withDatabaseLabel } from './values/databases.ts';
 import { toAutoscale } from './document-to-autoscale.ts';
 import type { Environment } from './values/container-value.ts';
 import { conditionOf } from './values/dependency.ts';
@@ -69,7 +70,7 @@ export function toServiceSpec(
     ...present('routes', toRoutes(document[ROUTES_KEY], trace)),
   };
   for (const found of validateServiceSpec(spec)) trace.addSpecProblem(found);
-  return { spec, problems: trace.problems };
+  return { spec: withDatabaseLabel(spec), problems: trace.problems };
 }
 
 function toLabels(document: ServiceDocument, trace: DocumentTrace): Annotations['labels'] {

@@ -30,13 +30,13 @@ export function orderByDependencies(
 
 /** Replicas that start before another service has pinned their volume would each get a copy of their own. */
 function withPinsFirst(services: readonly DesiredService[]): readonly DesiredService[] {
-  const replicated = services.filter(({ spec }) => !runsOneTask(spec));
-  const shared = new Set(
-    replicated.flatMap(({ spec }) => spec.task.container.mounts.flatMap(({ source }) => source || [])),
-  );
-  const pins = ({ spec }: DesiredService): boolean =>
-    runsOneTask(spec) && spec.task.container.mounts.some(({ source, readOnly }) => !readOnly && shared.has(source));
-  return services.toSorted((a, b) => Number(pins(b)) - Number(pins(a)));
+  const mounts = services.flatMap(({ spec }) => (runsOneTask(spec) ? [] : spec.task.container.mounts));
+  const rankOf = ({ spec }: DesiredService): number => {
+    const written = spec.task.container.mounts.flatMap(({ source, readOnly }) => (readOnly ? [] : source || []));
+    const shared = mounts.filter(({ source }) => written.includes(source));
+    return runsOneTask(spec) ? 2 * Number(shared.length > 0) : Number(shared.some(({ readOnly }) => readOnly));
+  };
+  return services.toSorted((a, b) => rankOf(b) - rankOf(a));
 }
 
 function nameOf({ spec }: DesiredService): string {

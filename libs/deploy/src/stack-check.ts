@@ -1,5 +1,5 @@
 import type { HypotheticalChange, PlanChangesResponse, Service } from '@skep/contracts';
-import { emptyNetworkSpec, isOneOff, STEP_OF_LABEL } from '@skep/objects';
+import { emptyNetworkSpec, isOneOff, STEP_OF_LABEL, withPinForReplicas } from '@skep/objects';
 import {
   findForeignObjects,
   findMissingObjects,
@@ -64,7 +64,9 @@ export async function checkStack(
     findMatches(control, stack, desired.files, inventory),
   ]);
   problems.push(...resolved.flatMap((one) => one.problems));
-  const services = resolved.flatMap((one) => one.services);
+  const services = resolved
+    .flatMap((one) => one.services)
+    .map((one) => ({ ...one, spec: withPinForReplicas(one.spec) }));
   const versioned = chooseVersions(stack, { ...desired, services }, inventory, matches);
   const kept = new Set(services.map(keyOf));
   const pruned = [...inventory.services.values()]

@@ -1,4 +1,4 @@
-import { envFileLines } from '@skep/compose/values';
+import { envFileLines, withDatabaseLabel } from '@skep/compose/values';
 import type { CreateServiceRequest, Service } from '@skep/contracts';
 import { serviceWarningsOf } from '@skep/deploy/control';
 import { CliError, failedWith } from '../cli/cli-error.ts';
@@ -19,7 +19,7 @@ export async function createService(
   nameIsGenerated: boolean,
   terminal: Terminal,
 ): Promise<Service> {
-  let wanted = request.spec;
+  let wanted = withDatabaseLabel(request.spec);
   for (let attempt = 1; ; attempt += 1) {
     try {
       const created = await connection.control.createService({ ...request, spec: wanted }, READ);

@@ -62,7 +62,10 @@ export function planVolume(
   // Services that share a folder share its data, unless they already have a copy on each node.
   const isShared = !root.isFile && sharers.size > 1 && !root.exists;
   const isClaimed = isShared || wasClaimed || (!pinsOnWrite && users.some((use) => plan.claims(use)));
-  const isPinned = isClaimed || hasPin;
+  const copies = plan.facts.volumes.find(({ name }) => name === root.name)?.copies.length ?? 0;
+  const hasWriter = users.some((use) => use.pin !== false && !use.readOnly && !plan.isGlobal(use));
+  // The managers pin the volume of replicas too, unless it has several copies already.
+  const isPinned = isClaimed || hasPin || (hasWriter && !pinsOnWrite && copies <= 1);
   for (const use of users) {
     const subpath = pathWithin(top, use.source) ?? '';
     // Without the label, a reader that is created before the writer would start on any node.

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NetworkSpec } from '@skep/contracts';
+import { findSecondDatabase } from '../values/databases.ts';
 import type { DesiredFile } from '../file-document.ts';
 import { findingLines, formatPlace, standingTexts } from '../file-problems.ts';
 import { toProjectName } from '../load/find-project.ts';
@@ -131,8 +132,11 @@ class StackReading {
     const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, volumes.values());
     const builds = toStackBuilds(entries, specs, context);
     const storedSecrets = withoutBuildSecrets(secrets, builds, specs.values());
-    const services = [...specs].map(([key, spec]): DesiredService => {
+    const all = [...specs.values()];
+    const services = [...specs].map(([key, spec], index): DesiredService => {
       const entry = entries.get(key) as ServiceEntry;
+      const clash = findSecondDatabase(spec, all.slice(0, index));
+      if (clash !== undefined) entry.report.problem(['volumes'], clash);
       return {
         spec,
         modePlace: formatPlace(entry.report.place(['deploy', 'mode'])),

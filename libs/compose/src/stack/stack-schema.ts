@@ -220,7 +220,7 @@ const stackVolumeSchema: Schema = mapping({
   ...resourceKeys('volume', true),
   driver: ['Driver that creates the volume on each node', text('a volume driver')],
   driver_opts: ['Options for the volume driver', scalars('a mapping of options')],
-  'x-pin': ['Keep all users of the volume on one node (default: if it has one writer and is on a local disk)', flag],
+  'x-pin': ['Keep all users of the volume on one node (default: if it is written to and is on a local disk)', flag],
   'x-backup': ['How and when the volume is backed up', backup],
 });
 

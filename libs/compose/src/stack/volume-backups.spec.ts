@@ -118,7 +118,7 @@ describe('x-backup', () => {
     ['x-backup: { dump: d }', `${DB}, ${DB.replace('db', 'two')}`, 'Set service to one of db, two'],
     ['x-backup: {}', 'db: { image: db }', 'no service mounts the volume'],
     ['x-backup: {}, x-pin: false', DB, 'is not pinned'],
-    ['x-backup: {}', DB.replace('image', 'scale: 2, image'), 'is not pinned'],
+    ['x-backup: {}', DB.replace('image', 'deploy: { mode: global }, image'), 'is not pinned'],
   ])('refuses %s with %s', (volume, services, text) => {
     const { lines } = read(volume, services);
     expect(lines).toEqual([expect.stringContaining(text)]);

@@ -1,5 +1,11 @@
 import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
+import {
+  isExternalVolume,
+  isWrittenByReplicas,
+  pinningOf,
+  toBackupRetention,
+  validateBackupPolicy,
+} from '@skep/objects';
 import { type DocumentPath, invalidValue } from '../document-path.ts';
 import type { BackupDocument, NormalResource } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
@@ -118,7 +124,11 @@ function chooseService(
   const mounts = [...specs].flatMap(([key, spec]) =>
     spec.task.container.mounts
       .filter(({ type, source }) => type === 'volume' && source === volume)
-      .map((mount) => ({ key, pinning: pinningOf(spec, mount), isExternal: isExternalVolume(spec.task, mount) })),
+      .map((mount) => ({
+        key,
+        pinning: isWrittenByReplicas(spec, mount) ? 'claims' : pinningOf(spec, mount),
+        isExternal: isExternalVolume(spec.task, mount),
+      })),
   );
   if (mounts.length === 0) return refuse([], 'no service mounts the volume. Mount it, or remove the key.');
   const users = mounts.filter(({ pinning }) => pinning !== 'ignores');

@@ -40,3 +40,4 @@ export {
 export { parseShellWords } from './shell-words.ts';
 export { formatCpus, parseBytes, parseCpus } from './size.ts';
 export { FILE_BYTES_MAX } from '../source/limits.ts';
+export { withDatabaseLabel } from './databases.ts';

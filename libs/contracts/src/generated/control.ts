@@ -754,6 +754,8 @@ export interface PlannedService {
    * and added items. A new service has only its backup policies. Unset if there are none.
    */
   readonly fileKeys?: PlannedFields;
+  /** For people: who writes to its volumes at the same time. Unset if it writes to none, or is removed. */
+  readonly sharing?: string;
 }
 
 /** A network, node, secret or config that would be created or updated. */

@@ -1915,6 +1915,11 @@ export const descriptor = {
          "oneof": [
           "warning"
          ]
+        },
+        "_sharing": {
+         "oneof": [
+          "sharing"
+         ]
         }
        },
        "fields": {
@@ -1968,6 +1973,13 @@ export const descriptor = {
         "fileKeys": {
          "type": "PlannedFields",
          "id": 970
+        },
+        "sharing": {
+         "type": "string",
+         "id": 971,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -250,7 +250,10 @@ export interface Service {
    * over its routes. Any update but scaling clears the mark.
    */
   readonly retiring?: boolean;
-  /** Whether it may run beside other writers of its pinned volumes. Two services of which neither lists the other may. */
+  /**
+   * Whether it may run beside other writers of its pinned volumes. Two services of which neither lists the other may.
+   * It lists itself only if its spec alone would give another answer for its own tasks.
+   */
   readonly sharing?: SharingDecisions;
   /** Another service on its networks had its container name first, so the name leads to this one only within its stack. */
   readonly privateContainerName?: boolean;
@@ -291,7 +294,7 @@ export interface SharingDecisions {
 
 /** Whether two services may write to one data directory at the same time. */
 export interface SharingDecision {
-  /** The other service. The service's own ID stands for its other replicas. */
+  /** The other service. The service's own ID stands for its other tasks. */
   readonly serviceId: string;
   /** If false, the service that has this decision waits for the other. */
   readonly allowed: boolean;

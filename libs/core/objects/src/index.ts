@@ -126,13 +126,6 @@ export {
 } from './validation/node-spec-check.ts';
 export { resolveNodeDownPolicy } from './nodes/node-loss.ts';
 export { endsByItself, isExposed, isMigration, isUnrepeatable, mayContinue, runsOnce } from './services/run-once.ts';
-export {
-  exclusiveServerOf,
-  keepsDataUnder,
-  looksLikeWebOrWorker,
-  runsDatabase,
-  startsOwnProgram,
-} from './services/own-program.ts';
 export { deployedWithOf, needsDeployedWith } from './services/deployed-with.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';
 export { normaliseServiceSpec } from './specs/normalise.ts';
@@ -236,7 +229,10 @@ export {
   type LocalVolumeUse,
   mountsVolume,
   OPERATION_LABEL,
+  claimsForReplicas,
   claimsOnWrite,
+  isWrittenByReplicas,
+  withPinForReplicas,
   pinningOf,
   pinSettingOf,
   readOnlyAdvice,
@@ -411,12 +407,18 @@ export { findRouteObstacle } from './networks/route-obstacle.ts';
 export { MAINTENANCE_PAGE_BYTES_MAX, validateMaintenance, validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';
 export {
+  asksToShare,
+  commonMountsOf,
+  dataMountsOf,
   directoryOf,
+  expectsWriters,
   SHARE_VOLUMES_LABEL,
   needsDataForItself,
   sharesVolumes,
   sharingBetween,
+  sharingLabelOf,
   targetOf,
+  writesAlone,
   writesOverlap,
 } from './volumes/volume-sharing.ts';
 export {

@@ -312,8 +312,8 @@ const isBelowMaxReplicas: FilterMaker = (task, { copiesOn }) => {
   };
 };
 
-const hasOwnDatabaseCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolumes }) => {
-  const volume = localVolumes?.needs.databaseVolume;
+const hasOwnCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolumes }) => {
+  const volume = localVolumes?.needs.exclusiveVolume;
   if (localVolumes === undefined || volume === undefined) return undefined;
   const why = describeSecondServer(volume, serviceName, serviceName);
   return {
@@ -435,7 +435,7 @@ const OF_ROOM: readonly FilterMaker[] = [
   hasGeneric,
   hasFreePorts,
   isBelowMaxReplicas,
-  hasOwnDatabaseCopy,
+  hasOwnCopy,
   isOutsideNetworks,
   canHaveClusterVolumes,
 ];

@@ -15,7 +15,14 @@ export { nodeAffinity, type PlacementPreferences, preferencesOf } from './prefer
 export { computePins } from './local-volumes/compute-pins.ts';
 export { VolumeNeeds } from './local-volumes/volume-needs.ts';
 export { nodeRefusalOf, volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
-export { hasCopyOnEachNode, holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
+export {
+  claimsPin,
+  copyNodesOf,
+  hasCopyOnEachNode,
+  holdersOf,
+  lastUserOf,
+  siteOf,
+} from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export {
   servicesMounting,

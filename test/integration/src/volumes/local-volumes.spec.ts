@@ -40,24 +40,28 @@ services:
 volumes: { data: {}, cache: {} }
 `,
     );
-    const { code, stderr } = await swarmctl(
-      'stack',
-      'deploy',
-      '--no-resolve-image',
-      '-c',
-      `${directory}/shop.yml`,
-      'shop',
-    );
+    const stack = (verb) => swarmctl('stack', verb, '--no-resolve-image', '-c', `${directory}/shop.yml`, 'shop');
+    const { engine } = fixture.cluster.node('w1').host;
+    const compose = { Image: 'skep/web:1', HostConfig: { NetworkMode: 'none', Binds: ['shop_data:/data'] } };
+    await engine.json('POST', '/containers/create?name=shop-db-1', compose);
+    await engine.request('POST', '/containers/shop-db-1/start');
+    expect(await stack('deploy')).toMatchObject(refused('beside the container "shop-db-1", which runs on node w1'));
+    await engine.request('DELETE', '/containers/shop-db-1?force=1');
+    expect((await stack('plan')).stdout).toContain('its tasks share shop_cache');
+    const { code, stderr } = await stack('deploy');
     expect(code, stderr).toBe(0);
     expect(stderr.match(/warning: .*/g)).toEqual([
-      expect.stringMatching(/service shop_web: several replicas write to volume "shop_cache".*x-pin: true/),
+      expect.stringMatching(/service shop_web: volume "shop_cache" is pinned to one node.*x-pin: false/),
     ]);
+    expect(await swarmctl('service', 'scale', 'shop_db=2')).toMatchObject(refused('com.skep.share-volumes=true'));
+    const services = JSON.parse(await must('service', 'inspect', 'shop_db', 'shop_web'));
+    expect(services.map(({ sharesVolumes }) => sharesVolumes)).toEqual([false, true]);
     home = await fixture.workerOf((await fixture.running('shop_db', 1))[0]);
     other = fixture.cluster.workers.find(({ name }) => name !== home.name);
     await inDatabase(home, 'head -c 4096 /dev/zero > /data/rows');
     const listed = await must('volume', 'ls');
     expect(listed).toMatch(new RegExp(`shop_data +${home.name} +pinned +4KiB +shop_db +- +never`));
-    expect(listed).toMatch(/shop_cache +w1, w2 +unpinned +0B +shop_web/);
+    expect(listed).toMatch(/shop_cache +w[12] +pinned +0B +shop_web/);
     expect(await must('volume', 'ls', '-q')).toBe('');
     const socket = fixture.cluster.node('m1').dockerApiSocketPath;
     const curl = async (path, ...args) =>
@@ -74,7 +78,7 @@ volumes: { data: {}, cache: {} }
       '--json',
       JSON.stringify(Spec),
     );
-    expect(Warnings).toEqual([expect.stringContaining('each node has its own copy')]);
+    expect(Warnings).toEqual([expect.stringContaining('all replicas run there')]);
     await must('service', 'rm', 'shop_web');
   });
 

@@ -1,3 +1,4 @@
+import { dataMountsOf, sharesVolumes } from '@skep/objects';
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -27,7 +28,11 @@ export function addServiceInspect(parent: Command, terminal: Terminal): void {
         terminal.out,
         flags,
         {
-          objects: found.map(({ service, status }) => ({ ...service, runsOnce: status.runsOnce === true })),
+          objects: found.map(({ service, status }) => ({
+            ...service,
+            runsOnce: status.runsOnce === true,
+            sharesVolumes: dataMountsOf(service.spec).length > 0 && sharesVolumes(service),
+          })),
           pretty: () =>
             found.map(({ service, status }) => describeService(service, status, terminal.now(), nodes, waiting)),
         },

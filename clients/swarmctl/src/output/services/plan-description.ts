@@ -105,6 +105,7 @@ function describeService(service: PlannedService, nameOf: (nodeId: string) => st
     ...keysOf(service)
       .filter(({ path }) => path !== FORCED_UPDATE || service.retried !== true)
       .map((field) => describeField(field, !style.showsValues && isVariable(field))),
+    service.sharing === undefined ? '' : `    ${escapeLine(service.sharing)}\n`,
     renderColumns(rows),
     more,
     service.warning === undefined ? '' : `    warning: ${escapeLine(service.warning)}\n`,

@@ -24,6 +24,7 @@ import type {
 } from '@skep/contracts';
 import {
   containerFilesOf,
+  dataMountsOf,
   type FileKind,
   formatCompactBytes,
   formatDuration,
@@ -33,6 +34,7 @@ import {
   resolveDependencies,
   resolveRestartPolicy,
   resolveUpdateConfig,
+  sharesVolumes,
 } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 import { describeAutoscaling } from './autoscale-description.ts';
@@ -71,6 +73,7 @@ export function describeService(
     ['Environment', container.env.join(' ')],
     ['User', container.user],
     ['Mounts', container.mounts.map(describeMount).join(', ')],
+    ['Shares volumes', dataMountsOf(spec).length === 0 ? undefined : sharesVolumes(service) ? 'yes' : 'no'],
     ['Backups', describeBackupPolicies(spec)],
     ['Secrets', describeFiles(container, 'secret')],
     ['Configs', describeFiles(container, 'config')],

@@ -6,7 +6,10 @@ import { fullTaskName } from '../services/task-names.ts';
 import { isTemplate, maybeExpandTemplate, templateContextOf } from '../services/template.ts';
 import { cleanPath, hostPathOf, PROJECT_PATH_LABEL } from '../projects/project-mounts.ts';
 
-/** A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it. */
+/**
+ * A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it.
+ * On a service, it gives the default for its mounts.
+ */
 export const VOLUME_PIN_LABEL = 'com.skep.pin';
 
 /** On a volume that keeps data which a move or a restore has replaced: the name of the volume that it came from. */
@@ -109,6 +112,26 @@ export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
 export function claimsOnWrite(spec: ServiceSpec, mount: Mount): boolean {
   const hasOneWriter = runsOneTask(spec) && !mount.readOnly;
   return mount.project?.pinsOnWrite === true && hasOneWriter && pinningOf(spec, mount) === 'follows';
+}
+
+/** Whether several replicas write to a volume of their own stack, for which nobody has chosen one copy or many. */
+export function isWrittenByReplicas(spec: ServiceSpec, mount: Mount): boolean {
+  const { type, readOnly, volume, project } = mount;
+  const isData = type === 'volume' && !readOnly && isOnNodeDisk(volume) && project?.pinsOnWrite !== true;
+  const isOwn = volume?.labels[STACK_LABEL] !== undefined && spec.annotations.labels[VOLUME_PIN_LABEL] !== 'false';
+  return isData && isOwn && pinningOf(spec, mount) === 'follows' && !runsOneTask(spec);
+}
+
+/** Whether such a mount pins its volume, unless that has a copy on several nodes already. */
+export function claimsForReplicas(spec: ServiceSpec, mount: Mount): boolean {
+  return spec.annotations.labels[VOLUME_PIN_LABEL] === 'true' && isWrittenByReplicas(spec, mount);
+}
+
+/** The default of a Compose file. It is a label of the service, because a change of its mounts would replace tasks. */
+export function withPinForReplicas(spec: ServiceSpec): ServiceSpec {
+  const { annotations, task } = spec;
+  if (!task.container.mounts.some((mount) => isWrittenByReplicas(spec, mount))) return spec;
+  return { ...spec, annotations: { ...annotations, labels: { ...annotations.labels, [VOLUME_PIN_LABEL]: 'true' } } };
 }
 
 /** Whether the service has at most one task at a time, apart from updates. Not meaningful for global modes. */

@@ -5,7 +5,6 @@ import {
   isLocalVolume,
   isTerminal,
   localVolumesOf,
-  pinningOf,
   pinSettingOf,
   positionOfTask,
   STACK_LABEL,
@@ -13,7 +12,7 @@ import {
 } from '@skep/objects';
 import { type Change, removalOf, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
-import { lastUserOf } from './volume-site.ts';
+import { claimsPin, lastUserOf } from './volume-site.ts';
 import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users.ts';
 
 /**
@@ -28,7 +27,7 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
   const tasks = view.tasksOfService(serviceId).filter(({ status }) => status.state === 'running');
   for (const task of tasks.filter(({ desiredState }) => desiredState === 'running')) {
     for (const { name, mount } of localVolumesOf(task)) {
-      if (pinningOf(service.spec, mount) !== 'claims') continue;
+      if (!claimsPin(view, service.spec, { name, mount })) continue;
       nodesByVolume.set(name, (nodesByVolume.get(name) ?? new Set<string>()).add(task.nodeId));
     }
   }

@@ -1,8 +1,8 @@
-// Enforces the sharing decisions that the API has stored with the services, and one database for each copy of a volume.
-import type { Node, Service, Task } from '@skep/contracts';
+// Enforces the sharing decisions that the API has stored with the services. See decision 42.
+import type { Mount, Node, Service, Task } from '@skep/contracts';
 import {
+  commonMountsOf,
   compareTaskStates,
-  exclusiveServerOf,
   isTerminal,
   type LocalVolumeUse,
   localVolumesOf,
@@ -11,7 +11,6 @@ import {
   SHARE_VOLUMES_LABEL,
   sharesVolumes,
   sharingBetween,
-  targetOf,
   writesOverlap,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -30,14 +29,16 @@ export function findFirstServer(
   if (site.kind !== 'only' && site.kind !== 'new') return undefined;
   const writes = (other: Task): boolean =>
     localVolumesOf(other).some((use) => use.name === name && writesOverlap(use.mount, mount));
-  for (const [serviceId, goesFirst] of excludedServices(view, service, name)) {
+  const own = exclusiveMountsOf(service).some(({ source }) => source === mount.source) ? [service.id] : [];
+  const excluded = excludedServices(view, service, name);
+  for (const serviceId of [...excluded.keys(), ...own]) {
     const isReplica = serviceId === service.id;
     const found = view.tasksOfService(serviceId).find((other) => {
       if (isReplica ? other.slot === task.slot : ignoresPin(view, other, name)) return false;
       const hasNode = compareTaskStates(other.status.state, 'assigned') >= 0;
       if (hasNode && !(site.kind === 'only' && site.nodeIds.includes(other.nodeId))) return false;
       const isWanted = compareTaskStates(other.desiredState, 'running') <= 0;
-      const isAhead = isWanted && (isReplica ? other.slot < task.slot : goesFirst);
+      const isAhead = isWanted && (isReplica ? other.slot < task.slot : excluded.get(serviceId));
       return (isAhead || (hasNode && !isTerminal(other.status.state))) && writes(other);
     });
     if (found !== undefined) return found;
@@ -45,34 +46,31 @@ export function findFirstServer(
   return undefined;
 }
 
-/**
- * Likewise for one node's copy, if either service ignores the pin, as a global one does. Without a decision, only the
- * same database is a rival, and the older service goes first. `isDatabase`: the mount has the data of one.
- */
+/** The mounts whose volume has room for only one of the service's replicas. */
+export function exclusiveMountsOf(service: Service): readonly Mount[] {
+  return sharesVolumes(service) ? [] : commonMountsOf(service.spec);
+}
+
+/** Like `findFirstServer` for one node's copy, if either service ignores the pin, as a global one does. */
 export function findRivalOn(
   view: StoreView,
   { service, task }: { readonly service: Service; readonly task: Task },
-  { name, mount, isDatabase }: LocalVolumeUse & { readonly isDatabase: boolean },
+  { name, mount }: LocalVolumeUse,
   node: Node,
 ): Task | undefined {
   const excluded = excludedServices(view, service, name);
-  if (excluded.size === 0 && !isDatabase) return undefined;
-  const isRival = (other: Task): boolean => {
-    const spec = view.get('service', other.serviceId)?.spec;
-    const use = localVolumesOf(other).find((one) => one.name === name && writesOverlap(one.mount, mount));
-    if (other.serviceId === service.id || use === undefined) return false;
-    if (spec && !ignoresPin(view, other, name) && !ignoresPin(view, task, name)) return false;
-    if (excluded.has(other.serviceId)) return true;
-    if (!isDatabase || (spec && sharesVolumes(spec)) || targetOf(use.mount) !== targetOf(mount)) return false;
-    return exclusiveServerOf(other.spec.container) === exclusiveServerOf(task.spec.container);
-  };
+  if (excluded.size === 0) return undefined;
+  const isRival = (other: Task): boolean =>
+    excluded.has(other.serviceId) &&
+    localVolumesOf(other).some((one) => one.name === name && writesOverlap(one.mount, mount)) &&
+    (view.get('service', other.serviceId) === undefined || [other, task].some((one) => ignoresPin(view, one, name)));
   // A task that has just crashed is still wanted, until its replacement exists.
   const isWanted = (other: Task): boolean =>
     compareTaskStates(other.desiredState, 'running') <= 0 &&
     (other.nodeId || view.get('pin', name)?.nodeId || node.id) === node.id &&
     meetsConstraintsOf(other.spec, node);
   const ahead = servicesMounting(view, name)
-    .filter((use) => excluded.get(use.service.id) ?? isOlder(use.service, service))
+    .filter((use) => excluded.get(use.service.id))
     .flatMap((use) => view.tasksOfService(use.service.id).filter(isWanted));
   return [...liveTasksMounting(view, name, node.id), ...ahead].find(isRival);
 }
@@ -84,10 +82,6 @@ function ignoresPin(view: StoreView, task: Task, volume: string): boolean {
   return localVolumesOf(task).some(ignores);
 }
 
-function isOlder(a: Service, b: Service): boolean {
-  return a.meta.createdAtMs === b.meta.createdAtMs ? a.id < b.id : a.meta.createdAtMs < b.meta.createdAtMs;
-}
-
 /** By ID, whether each goes first. A service that is removed, or has dropped the mount, may still have tasks. */
 function excludedServices(view: StoreView, service: Service, volume: string): ReadonlyMap<string, boolean> {
   const own = new Map(service.sharing?.items.map((one) => [one.serviceId, one]));
@@ -96,7 +90,7 @@ function excludedServices(view: StoreView, service: Service, volume: string): Re
     [...own.keys(), ...others.map((use) => use.service.id)].flatMap((id) => {
       const other = view.get('service', id);
       const decision = other === undefined ? own.get(id) : sharingBetween(service, other);
-      return decision?.allowed === false ? [[id, decision.serviceId === id] as const] : [];
+      return decision?.allowed === false && id !== service.id ? [[id, decision.serviceId === id] as const] : [];
     }),
   );
 }

@@ -1,17 +1,14 @@
-import type { Node, Service, ServiceSpec, Task } from '@skep/contracts';
+import type { Node, Service, Task } from '@skep/contracts';
 import {
   compareTaskStates,
   isLocalVolume,
   isTerminal,
-  keepsDataUnder,
   localVolumesOf,
   type LocalVolumeUse,
   meetsConstraintsOf,
-  needsDataForItself,
   pinningOf,
   runsOneTask,
   STACK_LABEL,
-  volumeScopeOf,
 } from '@skep/objects';
 import { type Change, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
@@ -23,7 +20,7 @@ import {
   tasksWithVolume,
   volumesBoundTogether,
 } from './volume-users.ts';
-import { describeSecondServer, findFirstServer, findRivalOn } from './first-server.ts';
+import { describeSecondServer, exclusiveMountsOf, findFirstServer, findRivalOn } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
@@ -35,8 +32,6 @@ export class VolumeNeeds {
   private readonly view: StoreView;
   private readonly task: Task;
   private readonly service: Service;
-  /** Caches `databaseData`, which the scheduler asks for on each node, and the orchestrator never. */
-  private database: { readonly data: VolumeNeed | undefined } | undefined;
 
   private constructor(view: StoreView, task: Task, service: Service) {
     const spec = { ...service.spec, task: task.spec };
@@ -120,7 +115,7 @@ export class VolumeNeeds {
   describeRivalOn(node: Node): string | undefined {
     const { view, service, task } = this;
     for (const need of this.needs) {
-      const rival = findRivalOn(view, { service, task }, { ...need, isDatabase: need === this.databaseData }, node);
+      const rival = findRivalOn(view, { service, task }, need, node);
       if (rival !== undefined) return this.describeWait(need, rival);
     }
     return undefined;
@@ -132,23 +127,10 @@ export class VolumeNeeds {
       : describeSecondServer(name, first.serviceName, this.task.serviceName);
   }
 
-  /** For a database with several replicas, the volume with its data. A node's copy of it can serve only one. */
-  get databaseVolume(): string | undefined {
-    const { spec } = this.service;
-    return spec.mode.kind === 'replicated' && !runsOneTask(spec) ? this.databaseData?.name : undefined;
-  }
-
-  /** The volume with the data of a database that needs it for itself. */
-  private get databaseData(): VolumeNeed | undefined {
-    this.database ??= { data: this.findDatabaseData({ ...this.service.spec, task: this.task.spec }) };
-    return this.database.data;
-  }
-
-  private findDatabaseData(spec: ServiceSpec): VolumeNeed | undefined {
-    if (!needsDataForItself(spec)) return undefined;
-    const holdsData = ({ mount }: VolumeNeed): boolean => keepsDataUnder(spec.task.container, mount.target);
-    const [innermost] = this.needs.filter(holdsData).sort((a, b) => b.mount.target.length - a.mount.target.length);
-    return innermost && volumeScopeOf(innermost.mount) === 'service' ? innermost : undefined;
+  /** For several replicas that must not share, a volume of which a node's copy can serve only one. */
+  get exclusiveVolume(): string | undefined {
+    const mounts = runsOneTask(this.service.spec) ? [] : exclusiveMountsOf(this.service);
+    return this.needs.find(({ mount }) => mounts.some(({ source }) => source === mount.source))?.name;
   }
 
   /** Whether another slot's task is still stopping on the node. */

@@ -1,5 +1,6 @@
 import type { Mount, Node, ServiceSpec, Task, VolumePin } from '@skep/contracts';
 import {
+  claimsForReplicas,
   hasDriverSettings,
   isExternalVolume,
   isOnNodeDisk,
@@ -45,7 +46,7 @@ export function siteOf(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse):
 function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin: VolumePin | undefined): VolumeSite {
   const { name, mount } = use;
   const others = servicesMounting(view, name).map((one) => ({ spec: one.service.spec, mount: one.mount }));
-  const claims = [{ spec, mount }, ...others].filter((one) => pinningOf(one.spec, one.mount) === 'claims');
+  const claims = [{ spec, mount }, ...others].filter((one) => claimsPin(view, one.spec, { ...one, name }));
   const definition = pin?.definition;
   if (!isOnNodeDisk(definition) && !claims.some((one) => pinSettingOf(one.mount) === true)) return FREE;
   if (claims.length === 0 && hasDriverSettings(definition) && mount.type !== 'bind') return FREE;
@@ -62,6 +63,18 @@ function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin
   if (pin.nodeId === '') return { kind: 'new', nodeIds: holdersOf(view, name).map(({ id }) => id) };
   if (pin.doubt !== undefined) return { kind: 'doubted', pin };
   return pin.missing === true ? { kind: 'missing', pin } : { kind: 'only', nodeIds: [pin.nodeId], pins: true };
+}
+
+/** Whether the mount creates the volume's pin if there is none. */
+export function claimsPin(view: StoreView, spec: ServiceSpec, { name, mount }: LocalVolumeUse): boolean {
+  return pinningOf(spec, mount) === 'claims' || (claimsForReplicas(spec, mount) && copyNodesOf(view, name).size <= 1);
+}
+
+/** The nodes whose copies of the volume may have data that counts. */
+export function copyNodesOf(view: StoreView, name: string): ReadonlySet<string> {
+  const pin = view.get('pin', name);
+  if (pin?.hostname !== undefined && pin.perNode !== true) return new Set([pin.nodeId]);
+  return new Set([...idsOf(holdersOf(view, name)), ...nodesOfReplicas(view, name)]);
 }
 
 /** Whether replicas were using their own copies before anything pinned the volume. They keep doing so. */

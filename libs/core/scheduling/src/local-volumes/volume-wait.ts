@@ -93,7 +93,7 @@ export function describeVolumeWait(
   if (rival !== undefined) return rival;
   const refusal = refusalOn(node);
   // Separate copies would split a database.
-  if (refusal !== undefined && needs.databaseVolume !== undefined) return `${place}. On that node, ${refusal}`;
+  if (refusal !== undefined && needs.exclusiveVolume !== undefined) return `${place}. On that node, ${refusal}`;
   if (refusal !== undefined) {
     return (
       `${place} (${refusal}). Make the task fit there, move the volume (${move}), ` +

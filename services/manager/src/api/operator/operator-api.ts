@@ -31,6 +31,7 @@ import type { SuccessorDependencies } from '../../orchestration/revisions/succes
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
+import { withForeignWriterChecks } from './local-volumes/foreign-writers.ts';
 import { withVolumeWarnings } from './local-volumes/service-warnings.ts';
 import { spreadFiles, takeInventory } from '../../engines/projects/file-copies.ts';
 import { withBindChecks } from './services/bind-sources.ts';
@@ -69,8 +70,9 @@ export interface OperatorApiDependencies
 export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const control = createControlHandlers(dependencies);
+  const checked = withBindChecks(withForeignWriterChecks(control, dependencies), dependencies);
   const useCases: OperatorApi = {
-    Control: withVolumeWarnings(withBindChecks(withImageLosses(control, dependencies), dependencies), dependencies),
+    Control: withVolumeWarnings(withImageLosses(checked, dependencies), dependencies),
     Stacks: {
       ...stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
       ...maintenanceHandlers(access, dependencies),

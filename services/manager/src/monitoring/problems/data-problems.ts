@@ -1,8 +1,18 @@
 import type { Problem, Route, VolumePin } from '@skep/contracts';
-import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } from '@skep/objects';
+import {
+  hostnameIn,
+  isWrittenByReplicas,
+  minuteOf,
+  NO_BACKUP_REPOSITORY,
+  routesOf,
+  STACK_LABEL,
+  stackOfSpec,
+  volumeNameOf,
+} from '@skep/objects';
 import { isInFuture } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { divergedNodesOf } from '@skep/scheduling';
+import { copyNodesOf, divergedNodesOf } from '@skep/scheduling';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import {
   type BackupHealth,
   stateBackupHealth,
@@ -56,7 +66,27 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
       ...divergenceProblems(view, pin),
       ...pinProblems(view, pin, nowMs),
     ]);
-  return [...volumes, ...verifications, ...state, ...unsavedProblems(view), ...pins];
+  return [...volumes, ...verifications, ...state, ...unsavedProblems(view), ...pins, ...splitProblems(view)];
+}
+
+/** The volumes that a deploy would pin for their replicas, if they did not have several copies already. */
+function splitProblems(view: StoreView): readonly Problem[] {
+  const stacks = view.list('service').flatMap((service) => {
+    const mounts = service.spec.task.container.mounts.filter((mount) => isWrittenByReplicas(service.spec, mount));
+    return mounts.map((mount) => [volumeNameOf(service, mount, 1) ?? '', stackOfSpec(service.spec) ?? ''] as const);
+  });
+  return [...new Map(stacks)].flatMap(([name, stack]) => {
+    const { size } = copyNodesOf(view, name);
+    if (size <= 1 || revisionsOf(view, stack).length === 0) return [];
+    return toProblem({
+      ...{ kind: 'volume-wait', key: 'copies', severity: 'warning', subject: 'volume', subjectId: name, stack },
+      title: `Volume ${name} has a separate copy on ${size} nodes`,
+      reason:
+        'A replica does not see what those on other nodes write. If that is meant, set "x-pin: false" on the volume. ' +
+        'Otherwise bring the files together, and set "x-pin: true".',
+      command: `swarmctl volume inspect --pretty ${name}`,
+    });
+  });
 }
 
 function unsavedProblems(view: StoreView): readonly Problem[] {

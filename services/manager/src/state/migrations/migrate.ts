@@ -14,6 +14,7 @@ import {
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ManagerMember, ReplicatedStore } from '../replicated-store.ts';
 import { withRecordedQuotes } from './quoted-output.ts';
+import { withRecordedWaits } from './sharing.ts';
 import { withUpdateReasons } from './update-reasons.ts';
 import { withImagesOfPastRollbacks } from './rolled-back-images.ts';
 
@@ -53,7 +54,7 @@ export function computeMigrations(view: StoreView): readonly Change[] {
       return deepEqual(after, before) ? [] : updateOf(kind, after);
     });
   return [
-    ...apply('service', (one) => withImagesOfPastRollbacks(withUpdateReasons(one))),
+    ...apply('service', (one) => withRecordedWaits(view, withImagesOfPastRollbacks(withUpdateReasons(one)))),
     ...apply('pin', withRecordedQuotes),
   ];
 }

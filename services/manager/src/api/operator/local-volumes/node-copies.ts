@@ -13,6 +13,7 @@ export interface ListedContainer {
   readonly Id: string;
   readonly Names?: readonly string[];
   readonly State: string;
+  readonly Mounts?: readonly { readonly Name?: string; readonly Source: string; readonly RW: boolean }[] | null;
   readonly Labels: Readonly<Record<string, string>> | null;
 }
 

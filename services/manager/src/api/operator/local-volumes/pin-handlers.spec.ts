@@ -258,6 +258,41 @@ describe('removing a copy', () => {
   });
 });
 
+describe('a running container that writes to the volume', () => {
+  const compose = { Names: ['/shop-db-1'], Labels: {}, Mounts: [{ Name: 'db', Source: '/var/db', RW: true }] };
+  const swarm = { 'com.docker.swarm.task.id': 't', 'com.docker.swarm.node.id': 'n' };
+  const refusal = /beside the container "shop-db-1", which runs on node w1.*share-volumes=true/;
+
+  it.each([
+    ["Compose's", 'w1', {}, service(), true],
+    ["Swarm's", 'w1', { Labels: swarm }, service(), true],
+    ["a task's", 'w1', { Labels: { ...swarm, 'com.skep.node.id': 'n' } }, service(), false],
+    ['on a stale copy', 'w2', {}, service(), false],
+    ['only a reader', 'w1', { Mounts: [{ Name: 'db', RW: false }] }, service(), false],
+    ['beside a reader', 'w1', {}, service({ readOnly: true }), false],
+    ['allowed', 'w1', {}, service({}, { annotations: { labels: { 'com.skep.share-volumes': 'true' } } }), false],
+  ])('is %s', async (_, node, fields, { spec }, isRefused) => {
+    const { api, engines } = cluster();
+    engines[node].containers.push({ ...compose, ...fields });
+    const request = { changes: [{ kind: 'service', spec }], listRefusals: true, deployedStack: 'shop' };
+    const { refusals } = await api.Control.planChanges(request, call);
+    expect(refusals.items).toEqual(isRefused ? [{ changeIndex: 0, message: expect.stringMatching(refusal) }] : []);
+    expect(await api.Control.createService({ spec }, call).then(() => '', String)).toMatch(isRefused ? refusal : /^$/);
+  });
+
+  it.each([
+    [0, refusal],
+    [1, /^$/],
+  ])('refuses an update from %i replicas only if that starts to write', async (replicas, outcome) => {
+    const { api, engines } = cluster();
+    const { spec } = service({}, { mode: { kind: 'replicated', replicas } });
+    const { id, meta } = (await api.Control.createService({ spec }, call)).service;
+    engines.w1.containers.push(compose);
+    const request = { serviceId: id, versionIndex: meta.versionIndex, spec: service().spec };
+    expect(await api.Control.updateService(request, call).then(() => '', String)).toMatch(outcome);
+  });
+});
+
 describe('the warnings of a service', () => {
   const three = { mode: { kind: 'replicated', replicas: 3 } };
   const startFirst = { update: { order: 'start-first', maxFailureRatio: 0 } };
@@ -267,13 +302,14 @@ describe('the warnings of a service', () => {
   it.each([
     ['replicas without a pin', null, {}, three, 'each node has its own copy'],
     ['replicas with a pin', {}, {}, three, 'pinned to node w1, so all replicas run there'],
-    ['start-first', null, {}, startFirst, 'both write to volume "db"'],
+    ['start-first', null, {}, startFirst, 'despite start-first'],
+    ['start-first with a chosen pin', null, pinned('true'), startFirst, 'both write to volume "db"'],
     [
       'start-first with a volume for each slot',
       null,
       { source: 'db{{.Task.Slot}}' },
       { ...three, ...startFirst },
-      'both write',
+      'despite start-first',
     ],
     ['replicas that ignore a pin', { perNode: true }, {}, three, 'each node has its own copy'],
     ['one replica', {}, {}, {}, undefined],

@@ -4,14 +4,15 @@ import {
   isExternalVolume,
   isJob,
   isOnNodeDisk,
-  needsDataForItself,
   pinningOf,
   runsOneTask,
+  SHARE_VOLUMES_LABEL,
   stackOfSpec,
   volumeNameOf,
   volumeScopeOf,
+  writesAlone,
 } from '@skep/objects';
-import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
+import { claimsPin, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { holdsReplicas } from '../services/sharing-decisions.ts';
 
@@ -69,8 +70,11 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   }
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
   if (!startsFirst || mount.readOnly || isJob(spec.mode) || (mount.project?.pinsOnWrite && !pin)) return undefined;
-  if (needsDataForItself(spec)) {
-    return `its updates stop the old task first despite start-first, because two servers can corrupt ${subject}.`;
+  if (writesAlone(service)) {
+    return (
+      `its updates stop the old task first despite start-first, because two servers can corrupt ${subject}. If the ` +
+      `program allows two writers, give the service the label ${SHARE_VOLUMES_LABEL}=true.`
+    );
   }
   return (
     `with the order start-first, the old and the new task both write to ${subject} for a moment, which can ` +
@@ -79,5 +83,5 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
 }
 
 function isClaimed(view: StoreView, name: string): boolean {
-  return servicesMounting(view, name).some(({ service, mount }) => pinningOf(service.spec, mount) === 'claims');
+  return servicesMounting(view, name).some(({ service, mount }) => claimsPin(view, service.spec, { name, mount }));
 }

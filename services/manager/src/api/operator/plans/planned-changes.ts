@@ -35,6 +35,7 @@ import { withNames } from '../../../state/named-spec.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
 import { storedPolicyWarnings } from '../services/policy-warnings.ts';
 import type { ServiceChange, ServiceWarning } from '../services/volume-changes.ts';
+import { describeSharing } from '../services/volume-writers.ts';
 import type { DryRun } from './dry-run.ts';
 
 /** Slots listed for one service; all are counted. */
@@ -118,7 +119,8 @@ export function* plannedServices(
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
     const warning = is && (interruptionWarning(after, is, slots) ?? holdWarning(is) ?? downtimeWarning(before, is));
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
-    if (service !== undefined) planned.push({ ...service, ...notes });
+    const sharing = service && is && changedIds.has(id) ? describeSharing(after, is) : undefined;
+    if (service !== undefined) planned.push({ ...service, ...notes, ...(sharing !== undefined && { sharing }) });
     yield;
   }
   return inOrder(planned);

@@ -1,14 +1,13 @@
 // An update must not stop a task for one whose bind mount cannot work, whichever client asks.
 import { hasRole } from '@skep/access';
 import type { ControlMethods, Mount, ServiceSpec } from '@skep/contracts';
-import { isCheckablePath, isEligibleFor, mapMounts, meetsConstraintsOf, stackOfSpec } from '@skep/objects';
+import { isCheckablePath, isEligibleFor, mapMounts, meetsConstraintsOf, runsOneTask, stackOfSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { inspectHostPaths } from '../../../engines/projects/host-paths.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { ReviewedContext } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
-import { runsSameProgram } from './fellow-writers.ts';
 
 /** Refuses an update that gives a running service a bind source that no eligible node has. */
 export function withBindChecks(
@@ -60,13 +59,13 @@ export function refuseLostProjectMount(spec: ServiceSpec, stored: ServiceSpec | 
   }
 }
 
-/** Another client's new service gets the pin of a path that its stack or its program already has. */
+/** Another client's new service gets the pin that a path already has. Several replicas get only their stack's. */
 export function withInheritedPins(view: StoreView, spec: ServiceSpec): ServiceSpec {
   const isOpen = ({ type, readOnly, project }: Mount): boolean => type === 'bind' && !readOnly && !project;
   if (spec.mode.kind !== 'replicated' || !spec.task.container.mounts.some(isOpen)) return spec;
   const pinned = view
     .list('service')
-    .filter((other) => stackOfSpec(other.spec) === stackOfSpec(spec) || runsSameProgram(other.spec, spec, 'any-tag'))
+    .filter((other) => stackOfSpec(other.spec) === stackOfSpec(spec) || runsOneTask(spec))
     .flatMap((other) => other.spec.task.container.mounts)
     .filter(({ project }) => {
       const node = view.get('node', view.get('pin', project?.pin?.volume ?? '')?.nodeId ?? '');

@@ -2,7 +2,6 @@ import { withIsolation } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { membersOf } from '@skep/orchestration';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
-import { holdsReplicas } from './sharing-decisions.ts';
 import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
 
 function aWorld() {
@@ -65,13 +64,11 @@ describe('pre_start', () => {
     expect([starts(world), world.store.view.count('service')]).toEqual([['web', 'web'], 2]);
   });
 
-  it("shows no sharing, and is not the volume's server", async () => {
+  it("is not the volume's server", async () => {
     const world = aWorld();
-    for (const scale of [1, 2]) {
-      const db = server('once:1', 'data:/d', { scale, restart: 'on-failure', pre_start: [{ command: 'chown' }] });
-      await world.release({ db });
-    }
-    expect(holdsReplicas(world.service('shop_db'))).toBe(true);
+    await world.release({
+      db: server('once:1', 'data:/d', { restart: 'on-failure', pre_start: [{ command: 'chown' }] }),
+    });
     expect(verifiedServiceOf(world.store.view, 'shop_data').spec.annotations.name).toBe('shop_db');
   });
 
@@ -83,7 +80,7 @@ describe('pre_start', () => {
   ])('is not run on one of several copies unasked: %j', async (data, outcome) => {
     const world = aWorld();
     const web = server('app:1', 'data:/d', { scale: 3 });
-    await world.release({ web });
+    await world.docker({ web });
     const release = world.release({ web: { ...web, pre_start: [{ image: 'once:1' }] } }, { data });
     expect(await release.then(() => 'accepted', String)).toContain(outcome);
     expect(starts(world).includes('web-pre-start-1')).toBe(outcome === 'accepted');

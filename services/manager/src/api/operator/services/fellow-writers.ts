@@ -3,14 +3,13 @@ import type { Mount, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
   directoryOf,
-  isExternalVolume,
   isOnNodeDisk,
   listedImageName,
   pinningOf,
-  targetOf,
   volumeNameOf,
   writesOverlap,
 } from '@skep/objects';
+import { claimsPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
 export interface ServiceWrite {
@@ -23,12 +22,6 @@ export interface FellowWriter {
   readonly other: Service;
   /** The service did not write there before the change. */
   readonly isNew: boolean;
-  /** One of the two declares the volume as external. */
-  readonly isExternal: boolean;
-  /** Otherwise one of the two is global, and they meet only on the nodes that have both. */
-  readonly isPinned: boolean;
-  /** Both have the volume at the same path. */
-  readonly hasSameTarget: boolean;
 }
 
 /** The other services that write where `after` does, once for each pair of mounts. */
@@ -45,11 +38,12 @@ export function findFellowWriters(
       (other.id === after.id ? [] : writesOf(other)).flatMap(({ volume: name, mount }) => {
         if (name !== volume || !writesOverlap(own, mount)) return [];
         const pinnings = [pinningOf(after.spec, own), pinningOf(other.spec, mount)];
-        const isPinned = pinnings.includes('claims') || (pin !== undefined && pinnings.includes('follows'));
+        const isClaimed =
+          claimsPin(view, after.spec, { name, mount: own }) || claimsPin(view, other.spec, { name, mount });
+        const isPinned = isClaimed || (pin !== undefined && pinnings.includes('follows'));
         const isGlobal = [after, other].some(({ spec }) => spec.mode.kind === 'global');
         if (!(isPinned || isGlobal) || ![pin?.definition, mount.volume].every(isOnNodeDisk)) return [];
-        const isExternal = isExternalVolume(after.spec.task, own) || isExternalVolume(other.spec.task, mount);
-        return [{ volume, other, isNew, isExternal, isPinned, hasSameTarget: targetOf(own) === targetOf(mount) }];
+        return [{ volume, other, isNew }];
       }),
     );
   });

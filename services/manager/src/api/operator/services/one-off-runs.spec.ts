@@ -1,7 +1,7 @@
-import { startsOwnProgram } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { suitabilityRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
+import { repeatsCommand } from './one-off-runs.ts';
 
 async function run(world, name, ...args) {
   const request = { reference: `shop_${name}`, entrypoint: [], args, env: [], user: '', dir: '', tty: false };
@@ -42,7 +42,7 @@ describe('a one-off run', () => {
   });
 
   it.each([
-    ['a copy on each node', {}, 'shop_data'],
+    ['a copy on each node', { 'x-pin': false }, 'shop_data'],
     ['a volume for each slot', { name: '{{.Service.Name}}-{{.Task.Slot}}' }, 'shop_db-1'],
   ])("uses the first replica's data with %s, and pins nothing", async (_, data, volume) => {
     const world = new StackWorld();
@@ -59,7 +59,7 @@ describe('a one-off run', () => {
     await world.release(scaled(1));
     await expect(run(world, 'db')).rejects.toThrow('swarmctl service scale shop_db=0');
     await world.release(scaled(0));
-    const job = await run(world, 'db', 'postgres', '--single');
+    const job = await run(world, 'db', '--single');
     await expect(run(world, 'db')).rejects.toThrow('Wait for the one-off run shop_db-run');
     await world.release(scaled(1));
     await world.remove(job.id);
@@ -131,16 +131,19 @@ describe('a one-off run', () => {
 
 it.each([
   ['', 'postgres', '-c fsync=off', true],
-  ['postgres -c a=1', '', 'sh -c ls; gosu postgres /usr/bin/postgres --single', true],
-  ['', 'store serve', '/bin/store serve --debug', true],
+  ['-c a=1', 'postgres', 'postgres --single', true],
+  ['postgres -c a=1', 'postgres', 'postgres', true],
+  ['', 'store serve', 'store serve --debug', true],
   ['python manage.py runserver', '', 'python manage.py runserver', true],
   ['', 'postgres', 'postgres --version', false],
   ['', 'postgres', 'psql -h db -U postgres', false],
   ['', 'store', 'store admin', false],
-  ['', 'sh', 'sh', false],
+  ['python app.py', 'python', 'python', false],
+  ['sh -c serve', 'sh', 'sh', false],
   ['python manage.py runserver', '', 'python manage.py shell', false],
   ['sh -c migrate && serve', '', 'sh -c ls', false],
 ])('with the command "%s" and the image\'s "%s", "%s" is its own program: %s', (own, image, given, expected) => {
   const program = (line) => ({ command: [], args: line.split(' ').filter(Boolean) });
-  expect(startsOwnProgram(program(given), program(own), program(image).args)).toBe(expected);
+  const isAlone = image === 'postgres';
+  expect(repeatsCommand(program(given), program(own), program(image).args, isAlone)).toBe(expected);
 });

@@ -1,4 +1,11 @@
-import type { ControlMethods, RunOneOffRequest, RunOneOffResponse, Service, Task } from '@skep/contracts';
+import type {
+  ContainerSpec,
+  ControlMethods,
+  RunOneOffRequest,
+  RunOneOffResponse,
+  Service,
+  Task,
+} from '@skep/contracts';
 import {
   EMPTY_META,
   isJob,
@@ -9,15 +16,15 @@ import {
   resolveReplicas,
   runsOnce,
   SHARE_VOLUMES_LABEL,
-  sharesVolumes,
   sharingBetween,
-  startsOwnProgram,
+  sharingLabelOf,
   unpinnedBindsOf,
   validateServiceSpec,
 } from '@skep/objects';
 import { hasCompleted, hasFailed } from '@skep/orchestration';
 import { RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { imagePath } from '../../../engines/pool/engine-images.ts';
 import { redactService } from '../../../state/presentation.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -34,6 +41,11 @@ import { refuseUnresolvedRun } from './unknown-outcomes.ts';
 const NAME_ID_LENGTH = 6;
 const INSPECTION_MS_MAX = 3_000;
 
+interface ImageCommand {
+  readonly Config: { readonly Cmd?: readonly string[] | null };
+}
+
+type Program = Pick<ContainerSpec, 'command' | 'args'>;
 type Dependencies = ControlDependencies & Partial<VolumeDataDependencies>;
 
 /** `swarmctl stack run` */
@@ -51,19 +63,16 @@ export function oneOffHandlers(
   };
 }
 
-/** Only the engine knows a command that comes from the image. Empty if it does not answer. */
+/** Only the engine knows an image's command. Empty if it does not answer. */
 async function readCommand(pool: Dependencies['pool'], task: Task | undefined): Promise<readonly string[]> {
-  if (task === undefined || task.spec.container.args.length > 0) return [];
-  const path = `/containers/${task.status.container?.containerId}/json`;
+  if (task === undefined || pool === undefined) return [];
+  const signal = timeoutSignal(INSPECTION_MS_MAX);
   try {
-    const found = await pool
-      ?.engine(task.nodeId)
-      .json<{ readonly Config: { readonly Cmd: readonly string[] | null } }>({
-        method: 'GET',
-        path,
-        signal: timeoutSignal(INSPECTION_MS_MAX),
-      });
-    return found?.Config.Cmd ?? [];
+    const engine = pool.engine(task.nodeId);
+    const path = `/containers/${task.status.container?.containerId}/json`;
+    const { Image } = await engine.json<{ readonly Image: string }>({ path, signal });
+    const image = await engine.json<ImageCommand>({ path: imagePath(Image, '/json'), signal });
+    return image.Config.Cmd ?? [];
   } catch {
     return [];
   }
@@ -81,7 +90,8 @@ function planOneOff(
   refuseOversizedTask(draft, undefined);
   refuseProblems(validateServiceSpec(draft));
   const own = (findModelTask(view, service)?.spec ?? service.spec.task).container;
-  const isExclusive = mustRunAlone(view, service) && startsOwnProgram(draft.task.container, own, imageArgs);
+  const repeats = repeatsCommand(draft.task.container, own, imageArgs, sharingLabelOf(service.spec) === false);
+  const isExclusive = repeats && mustRunAlone(view, service);
   if (isExclusive) refuseSecondCopy(view, service);
   const name = oneOffNameOf(service.spec, isExclusive ? undefined : id.slice(-NAME_ID_LENGTH));
   const spec = normaliseServiceSpec({ ...draft, annotations: { ...draft.annotations, name } });
@@ -106,7 +116,21 @@ function planOneOff(
 function mustRunAlone(view: StoreView, service: Service): boolean {
   const { spec } = service;
   const hasData = writesOf(service).length > 0 || unpinnedBindsOf(spec.task).length > 0;
-  return runsOnce(service, view.list('service')) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
+  return runsOnce(service, view.list('service')) || (hasData && !isJob(spec.mode) && sharingLabelOf(spec) !== true);
+}
+
+/**
+ * Whether a run repeats the service's command, with or without further options. For a service that must never run
+ * twice, its image's command counts too. This guards against mistakes: a shell can start anything.
+ */
+export function repeatsCommand(run: Program, own: Program, imageArgs: readonly string[], isAlone: boolean): boolean {
+  const given = [...run.command, ...run.args].join(' ').trim();
+  if (/(^| )--(help|version)$/.test(given)) return false;
+  // An image's entrypoint passes leading options on to its server.
+  if (given === '' || given.startsWith('-')) return true;
+  const ownLine = [...own.command, ...own.args].join(' ').trim();
+  const lines = isAlone || ownLine === '' ? [ownLine, imageArgs.join(' ')] : [ownLine];
+  return lines.some((line) => given === line || given.startsWith(`${line} -`));
 }
 
 /** Throws RpcError if the service's program is running or about to: in the service, its successor or another run. */

@@ -17,7 +17,6 @@ import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
 import { checkFormerSpec } from './service-draft.ts';
-import { refuseSecondServer } from './volume-writers.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
 import { refuseRerun } from './unknown-outcomes.ts';
@@ -75,7 +74,6 @@ function planWrite(view: StoreView, before: Service, wanted: Service, now: numbe
     before,
     withSharingDecisions(view, withImageRecord(view, before, wanted)),
   );
-  refuseSecondServer(view, after);
   refuseRerun(view, before, after, now);
   const downtime = downtimeWarning(view, after);
   return {

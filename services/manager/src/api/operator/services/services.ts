@@ -174,10 +174,10 @@ export function planCreate(
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
-  refuseVolumeHazards(view, fresh, file);
   if (restore === undefined) refuseRecreatedRun(view, fresh);
   const ordered = withFormerNames(view, withContainerNameClaim(view, fresh), request.deployedWith);
-  const decided = withSharingDecisions(view, ordered, request.deployedWith);
+  const decided = withSharingDecisions(view, ordered, request);
+  refuseVolumeHazards(view, decided, file);
   const service = restore?.skipRun === true ? withSkippedRun(view, decided, now) : decided;
   return {
     kind: 'change',
@@ -242,7 +242,7 @@ export function planUpdate(
   }
   const finished = (updated: Service): Service => {
     const ordered = withFileFellows(view, withContainerNameClaim(view, updated), request.deployedWith);
-    const decided = withSharingDecisions(view, ordered, request.deployedWith);
+    const decided = withSharingDecisions(view, ordered, request);
     const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     if (isDone) return withSkippedRun(view, service, now, 'the previous run had completed');

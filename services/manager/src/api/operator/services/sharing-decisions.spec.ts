@@ -1,10 +1,13 @@
-import { SHARE_VOLUMES_LABEL } from '@skep/objects';
+import { planStack } from '@skep/deploy';
+import { SHARE_VOLUMES_LABEL, VOLUME_PIN_LABEL, writesAlone } from '@skep/objects';
 import { anId } from '@skep/objects/testing';
 import { judgeMember, judgeService, membersOf, wallTimeline } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
+import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
 import { serviceProblems } from '../../../monitoring/problems/service-problems.ts';
+import { computeMigrations } from '../../../state/migrations/migrate.ts';
 
 class World extends StackWorld {
   async update(name, fieldsOf) {
@@ -37,6 +40,27 @@ class World extends StackWorld {
       .join(' ');
   }
 
+  nodesOf(name) {
+    const tasks = this.store.view.tasksOfService(this.service(`shop_${name}`).id);
+    return new Set(tasks.filter(({ status }) => status.state === 'running').map(({ nodeId }) => nodeId)).size;
+  }
+
+  get splits() {
+    return backupProblems(this.store.view, this.fixture.clock.nowMs).map(({ title }) => title);
+  }
+
+  /** Leaves what 0.4.0 would have stored, and lets a new leader take over. */
+  async upgrade() {
+    for (const { sharing: _, ...service } of this.store.view.list('service')) {
+      const { [SHARE_VOLUMES_LABEL]: __, [VOLUME_PIN_LABEL]: ___, ...labels } = service.spec.annotations.labels;
+      const spec = { ...service.spec, annotations: { ...service.spec.annotations, labels } };
+      this.store.seed({ action: 'update', kind: 'service', object: { ...service, spec } });
+    }
+    for (const { actions } of computeMigrations(this.store.view)) this.store.seed(...actions);
+    expect(computeMigrations(this.store.view)).toEqual([]);
+    await this.pass(15);
+  }
+
   problems(name) {
     const [{ view }, { nowMs }, service] = [this.store, this.fixture.clock, this.service(`shop_${name}`)];
     return serviceProblems(view, service, judgeService(view, service, nowMs), nowMs);
@@ -66,8 +90,8 @@ describe('a second server of a data directory', () => {
   it.each([
     ['the same image', server(), {}],
     ['another image, path and command', server('vector', 'data:/rows', { command: 'serve' }), {}],
-    ['a newer tag, from a client that shows no file', server('pg:17'), { lists: false }],
-    ['an external volume', server(), { data: { external: true } }],
+    ['another program, from a client that shows no file', server('tool'), { lists: false }],
+    ['an external volume', server('tool'), { data: { external: true } }],
   ])('waits with %s, also while the first restarts, until that is removed', async (_, postgres, options) => {
     const world = await worldAfter([{ db: server() }, { postgres }, { postgres }], options);
     await world.restart('db');
@@ -198,27 +222,9 @@ describe('a second database on a copy that has no pin', () => {
     await world.release({ postgres: database('global') }, { prune: true });
     expect([world.running, world.peak]).toEqual(['postgres', 1]);
   });
-
-  it('waits if both are created together, until a label allows it', async () => {
-    const world = await worldAfter([{ db: database('global'), postgres: database('global') }]);
-    expect(world.peak).toBe(1);
-    await world.allow('postgres');
-    expect(world.running).toBe('db postgres');
-  });
 });
 
 describe('a wait', () => {
-  it('outlasts a rename and its rollback', async () => {
-    const world = new World();
-    await world.release({ db: server() });
-    await world.scale('db', 2);
-    await world.release({ store: server() }, { prune: true });
-    await world.rollBack();
-    expect([world.running, world.status('shop_db').desiredTasks]).toEqual(['db', 2]);
-    for (const replicas of [1, 2]) await world.scale('db', replicas);
-    expect(world.peak).toBe(1);
-  });
-
   it('for another service outlasts its removal and a rollback', async () => {
     const world = await worldAfter(RENAME);
     await world.release({ db: server() }, { prune: true });
@@ -226,67 +232,50 @@ describe('a wait', () => {
     expect(world.running).toBe('db');
     expect(world.problems('postgres')).toMatchObject(waitWith('service rm shop_db'));
   });
-
-  it.each([
-    [1, 'store'],
-    [3, 'store store'],
-  ])('begins when a service is renamed and goes from %i to 2 replicas: %s', async (scale, running) => {
-    const world = new World();
-    await world.release({ pinner: server('tool') });
-    await world.release({ db: { ...server(), scale } }, { prune: true });
-    await world.release({ store: { ...server(), scale: 2 } }, { prune: true });
-    expect(world.running).toBe(running);
-  });
 });
 
-describe('a server that never shares its directory', () => {
-  const mysql = (more) => server('mysql:9', 'data:/data', more);
+describe('a database from a known image', () => {
+  const mysql = (more) => server('hub.test:5000/mysql/mysql-server:9', 'data:/data', more);
+  const AUTOSCALED = { autoscale: { max: 3, cpu: 50 }, resources: { limits: { cpus: '1' } } };
+  const START_FIRST = { update_config: { order: 'start-first' } };
 
   it.each([
-    ['a copy', mysql(), 'db'],
-    ['another image with a flag', server('own', 'data:/data', { command: 'mysqld --max-connections=50' }), 'db'],
-    ['another directory', mysql({ command: '--datadir=/data/two' }), 'db two'],
-    ['another database', server('postgres'), 'db two'],
-    ['a client', mysql({ command: 'mysqldump shop' }), 'db two'],
-  ])('beside %s in its file', async (_, two, running) => {
+    ['a file', (world) => world.release({ db: mysql({ scale: 2 }) }, { data: { 'x-pin': true } })],
+    ['a command', (world) => world.scale('db', 2)],
+    ['autoscaling', (world) => world.release({ db: mysql({ deploy: AUTOSCALED }) })],
+  ])('gets no second replica from %s, despite x-pin', async (_, scale) => {
     const world = new World();
-    for (const services of [{ db: mysql() }, { db: mysql(), two }]) await world.release(services);
-    expect(world.running).toBe(running);
+    await world.release({ db: mysql() }, { data: { 'x-pin': true } });
+    await expect(scale(world)).rejects.toThrow(`${SHARE_VOLUMES_LABEL}=true`);
   });
 
-  it.each([
-    ['its default directory', server('postgres:17', 'data:/var/lib/postgresql'), 3],
-    ['PGDATA', server('postgres:17', 'data:/pg', { environment: { PGDATA: '/pg/17' } }), 3],
-    ['its command', server('tools', 'data:/srv/', { command: 'mongod --dbpath /srv' }), 3],
-    ['no data', server('postgres:17', 'data:/backups'), 4],
-  ])("runs one replica on each node's copy of a volume, unless it has no data: %s", async (_, db, count) => {
-    const world = await worldAfter([{ db: { ...db, scale: 4 } }]);
+  it('is not created with replicas on one volume', async () => {
+    await expect(new World().release({ db: mysql({ scale: 2 }) })).rejects.toThrow('shop_data-{{.Task.Slot}}');
+  });
+
+  it("runs one replica on each node's copy", async () => {
+    const world = new World();
+    await world.release({ db: mysql({ scale: 4 }) }, { data: { 'x-pin': false } });
     await world.restart('db');
-    expect([world.running.split(' ').length, world.peak]).toEqual([count, count]);
-    const remedies = world.problems('db').filter(({ reason }) => reason.includes('service scale shop_db=1'));
-    expect(remedies).toHaveLength(4 - count);
+    expect([world.running, world.peak]).toEqual(['db db db', 3]);
+    expect(JSON.stringify(world.problems('db'))).toContain('service scale shop_db=1');
   });
 
-  it('is not advised to use separate copies of a pinned volume', async () => {
+  it('has replicas with a volume each, beside one for all', async () => {
     const world = new World();
-    await world.release({ db: mysql({ scale: 2 }) }, { data: { 'x-pin': true } });
-    const [{ reason }] = world.problems('db');
-    expect([world.peak, reason]).toEqual([1, expect.stringContaining('service scale shop_db=1')]);
-    expect(reason).not.toContain('x-pin');
-  });
-
-  it('holds the replicas that it is created with on a pinned volume', async () => {
-    const world = await worldAfter([{ db: mysql() }]);
-    await world.remove('shop_db');
-    await world.docker({ db: mysql({ scale: 2 }) });
-    expect([world.running, world.peak]).toEqual(['db', 1]);
+    const db = mysql({ scale: 2, volumes: ['data:/data', 'other:/dumps'] });
+    await world.release({ db }, { data: { name: 'data-{{.Task.Slot}}' } });
+    await world.scale('db', 3);
+    expect(world.running).toBe('db db db');
   });
 
   it.each([
     [{}, 1],
     [{ [SHARE_VOLUMES_LABEL]: 'true' }, 2],
-  ])('with start-first and the labels %j has at most %i tasks', async (labels, peak) => {
-    const world = await worldAfter([{ db: mysql({ deploy: { labels, update_config: { order: 'start-first' } } }) }]);
+  ])('with start-first, x-pin and the labels %j has at most %i tasks', async (labels, peak) => {
+    const world = await worldAfter([{ db: mysql({ deploy: { labels, ...START_FIRST } }) }], {
+      data: { 'x-pin': true },
+    });
     await world.restart('db');
     expect([world.running, world.stopped.length, world.peak]).toEqual(['db', 1, peak]);
   });
@@ -299,16 +288,32 @@ describe('services that share', () => {
     const world = await worldAfter(files);
     expect(world.running).toBe('a b');
     for (const replicas of [0, 1]) for (const name of ['a', 'b']) await world.scale(name, replicas);
-    await world.scale('b', 2);
-    expect(world.running).toBe('a b b');
+    expect(world.running).toBe('a b');
   });
 
   it.each([
     ['a reader', server('app', 'data:/data:ro'), {}],
-    ['another command, from a client that shows no file', { ...b, command: 'work' }, { lists: false }],
     ['a job', { ...b, deploy: { mode: 'replicated-job' } }, {}],
   ])('run when the second is %s', async (_, second, options) => {
     expect((await worldAfter([{ a }, { b: second }], options)).running).toBe('a b');
+  });
+
+  it('run again after a rollback has brought one back', async () => {
+    const world = new World();
+    await world.release({ a, b });
+    await world.release({ a }, { prune: true });
+    await world.rollBack();
+    expect(world.running).toBe('a b');
+  });
+
+  it('are named by a plan, with the key that changes it', async () => {
+    const world = new World();
+    const request = world.request({ a, b: { ...b, scale: 2 }, c: { image: 'app' } }, {});
+    expect((await planStack(world.client('Control'), request)).services.map(({ sharing }) => sharing)).toEqual([
+      expect.stringMatching(/^shares shop_data with shop_b; one task at a time .*share-volumes=true/),
+      expect.stringMatching(/^shares shop_data with shop_a; its tasks share shop_data .*share-volumes=false/),
+      undefined,
+    ]);
   });
 
   it('keep running if an earlier release ran them without a decision', async () => {
@@ -327,72 +332,143 @@ describe('services that share', () => {
   });
 });
 
-describe('a second replica on a pinned volume', () => {
-  it('waits until the label allows it, and the first keeps running', async () => {
-    const world = await worldAfter([{ db: server() }]);
-    expect(await world.scale('db', 3)).toEqual([expect.stringContaining('New replicas wait')]);
-    expect(world.problems('db')).toMatchObject(waitWith('"swarmctl service scale shop_db=1"'));
-    await world.scale('db', 1);
-    expect([world.stopped, world.problems('db')]).toEqual([[], []]);
-    for (const replicas of [0, 2]) await world.scale('db', replicas);
-    expect([world.running, world.peak]).toEqual(['db', 1]);
-    await world.allow('db');
-    expect(world.running).toBe('db db');
-  });
-
-  it('waits although a backup tool has the volume too', async () => {
-    const world = await worldAfter([{ db: server(), tool: server('tool') }]);
-    await world.scale('db', 2);
-    expect(world.running).toBe('db tool');
-  });
+describe("a service's own tasks", () => {
+  const START_FIRST = { deploy: { update_config: { order: 'start-first' } } };
+  const REFUSAL = `"shop_data", which can corrupt a database. If the program allows that, give the service the label`;
 
   it.each([
-    ['its image', 'postgres:16', {}, {}],
-    ['its command', 'own', { command: 'redis-server --appendonly yes' }, {}],
-    ['its health check', 'own', { healthcheck: { test: 'pg_isready -h localhost -U shop' } }, {}],
-    ['its image, with an explicit pin', 'hub.test:5000/mysql/mysql-server:8', {}, { 'x-pin': true }],
-    ['its image, with start-first', 'mariadb', { deploy: { update_config: { order: 'start-first' } } }, {}],
-  ])('waits beside a tool from the same image, if a database shows in %s', async (_, image, more, data) => {
-    const tool = server(image, 'data:/data', { command: 'backup-loop' });
-    const world = await worldAfter([{ db: server(image, 'data:/data', more), tool }], { data });
-    await world.scale('db', 2);
-    await world.restart('tool');
-    await world.update('db', ({ annotations }) => ({
-      annotations: { ...annotations, labels: { ...annotations.labels, owner: 'shop' } },
-    }));
-    expect(world.running).toBe('db tool');
-    await world.allow('db');
-    expect(world.running).toBe('db db tool');
-  });
-
-  it.each([
-    ['db', 'tool', 'copy-loop', 1],
-    ['app-db', 'backup-worker', 'copy-loop', 1],
-    ['events', 'worker', 'clickhouse-backup watch', 1],
-    ['web', 'cron', 'cron', 2],
-    ['shop', 'mail-worker', 'work', 2],
-    ['shop', 'jobs', 'celery -A shop worker', 2],
-  ])('of %s beside %s from the same image, running "%s", makes %i', async (name, other, command, count) => {
-    const world = await worldAfter([{ [name]: server('own'), [other]: server('own', 'data:/data', { command }) }]);
-    await world.scale(name, 2);
-    expect(world.status(`shop_${name}`).runningTasks).toBe(count);
-  });
-
-  it('is announced by a plan', async () => {
-    const world = await worldAfter([{ db: server() }]);
-    expect(await world.preview({ db: { ...server(), scale: 2 } })).toEqual([expect.stringContaining('replicas wait')]);
+    ['nothing else', {}, {}],
+    ['a tool of its image', {}, { tool: server('own', 'data:/data', { command: 'celery' }) }],
+    ['a published port', { ports: ['80:80'] }, {}],
+  ])('stop first and cannot be scaled up with %s, until it has the label', async (_, more, others) => {
+    const world = new World();
+    const warnings = await world.release({ web: server('own', 'data:/data', { ...START_FIRST, ...more }), ...others });
+    expect(warnings).toEqual([expect.stringMatching(/despite start-first.*share-volumes=true/)]);
+    const count = world.peak;
+    await world.restart('web');
+    await world.scale('web', 0);
+    await expect(world.scale('web', 2)).rejects.toThrow(REFUSAL);
+    expect(world.peak).toBe(count);
+    await world.allow('web');
+    await world.scale('web', 2);
+    expect(world.running).toContain('web web');
   });
 
   it.each([
     ['has had several', { scale: 2 }, {}],
-    ['is pinned, and checks its database', { healthcheck: { test: 'pg_isready -h db' } }, { 'x-pin': true }],
-    ['is pinned explicitly', {}, { 'x-pin': true }],
+    ['has x-pin, and checks its database', { healthcheck: { test: 'pg_isready -h $$DB' } }, { 'x-pin': true }],
+    ['has a copy on each node', {}, { 'x-pin': false }],
     ['has a volume for each slot', {}, { name: 'data-{{.Task.Slot}}' }],
-    ['overlaps in updates', { deploy: { update_config: { order: 'start-first' } } }, {}],
+    ['has a network file system', {}, { driver_opts: { type: 'nfs', device: ':/data' } }],
     ['has a route', { 'x-routes': ['shop.example.com:80'] }, {}],
-  ])('starts if the service %s', async (_, more, data) => {
+  ])('can be scaled up if the service %s', async (_, more, data) => {
     const world = await worldAfter([{ web: server('web', 'data:/data', more) }], { data });
-    for (const replicas of [1, 2]) await world.scale('web', replicas);
-    expect(world.running).toBe('web web');
+    for (const replicas of [1, 0, 4]) await world.scale('web', replicas);
+    expect(world.running).toBe('web web web web');
+  });
+
+  it('follow the replicas in the file, and those of a revision', async () => {
+    const world = new World();
+    for (const scale of [1, 3, 1]) await world.release({ web: server('web', 'data:/data', { scale }) });
+    await expect(world.scale('web', 2)).rejects.toThrow(REFUSAL);
+    await world.rollBack();
+    expect(world.running).toBe('web web web');
+  });
+
+  it('stop sharing with the label that allowed it', async () => {
+    const world = await worldAfter([{ db: server() }]);
+    const { annotations } = world.service('shop_db').spec;
+    await world.allow('db');
+    await world.update('db', () => ({ annotations }));
+    await expect(world.scale('db', 2)).rejects.toThrow(REFUSAL);
+  });
+
+  it('stop first on a volume for each slot', async () => {
+    const world = new World();
+    await world.release(
+      { db: server('pg', 'data:/d', { scale: 2, ...START_FIRST }) },
+      { data: { name: 'd{{.Task.Slot}}' } },
+    );
+    await world.restart('db');
+    expect([world.stopped.length, world.peak]).toEqual([2, 2]);
+  });
+});
+
+describe('the replicas of a Compose file', () => {
+  const web = server('web', 'data:/data', { scale: 3 });
+
+  it.each([
+    ['release', {}, 1],
+    ['release', { 'x-pin': false }, 3],
+    ['docker', {}, 3],
+  ])('after %s with %j run on %i nodes', async (deploy, data, count) => {
+    const world = new World();
+    await world[deploy]({ web }, { data });
+    expect([world.running, world.nodesOf('web'), world.splits]).toEqual(['web web web', count, []]);
+  });
+
+  it.each([
+    [{ 'x-pin': true }, 1],
+    [{ 'x-pin': false }, 3],
+  ])('keep their copies, which are a problem until the file has %j', async (data, count) => {
+    const world = new World();
+    await world.release({ web: { ...web, deploy: { labels: { [VOLUME_PIN_LABEL]: 'false' } } } });
+    expect(world.splits).toEqual([]);
+    await world.upgrade();
+    expect(world.splits).toHaveLength(1);
+    await world.release({ web });
+    expect(world.stopped).toEqual([]);
+    await world.restart('web');
+    expect([world.nodesOf('web'), world.splits]).toEqual([3, ['Volume shop_data has a separate copy on 3 nodes']]);
+    await world.release({ web }, { data, seconds: 60 });
+    expect([world.nodesOf('web'), world.splits]).toEqual([count, []]);
+  });
+});
+
+describe('an upgrade from 0.4.0', () => {
+  const pinned = { data: { 'x-pin': true } };
+
+  it.each([
+    ['a database and its tool', { db: server('postgres'), tool: server('tool') }, {}],
+    ['replicas on one node', { web: server('web', 'data:/data', { scale: 2 }) }, {}],
+    ['replicas with x-pin', { web: server('web', 'data:/data', { scale: 2 }) }, pinned],
+    ['one task with x-pin', { web: server('web') }, pinned],
+  ])('restarts nothing of %s, and neither does the next deploy', async (_, services, options) => {
+    const world = new World();
+    await world.release(services, options);
+    const { running, started } = world;
+    const count = started.length;
+    await world.upgrade();
+    await world.release(services, options);
+    expect([world.running, world.stopped, world.started.length]).toEqual([running, [], count]);
+    for (const name of Object.keys(services)) await world.restart(name);
+    expect(world.running).toBe(running);
+  });
+
+  it('keeps the replica of a database waiting that had no decision', async () => {
+    const services = { db: server('postgres', 'data:/data', { scale: 4 }) };
+    const world = await worldAfter([services]);
+    await world.upgrade();
+    await world.docker({ db: { ...services.db, image: 'own' } });
+    expect([world.running, world.peak]).toEqual(['db db db', 3]);
+  });
+
+  it('keeps a global service waiting that had no decision', async () => {
+    const db = server('pg', 'data:/data', { deploy: { mode: 'global' } });
+    const world = await worldAfter([{ db }, { twin: db }]);
+    await world.upgrade();
+    expect(world.running).toBe('db db db');
+  });
+
+  it('lets x-pin count only once a file has said it again', async () => {
+    const world = new World();
+    await world.release({ db: server() }, pinned);
+    await world.upgrade();
+    await world.restart('db');
+    expect(writesAlone(world.service('shop_db'))).toBe(true);
+    await expect(world.scale('db', 2)).rejects.toThrow(SHARE_VOLUMES_LABEL);
+    await world.release({ db: server() }, pinned);
+    await world.scale('db', 2);
+    expect(world.running).toBe('db db');
   });
 });

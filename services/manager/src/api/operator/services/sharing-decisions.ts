@@ -1,171 +1,137 @@
 // Decides, when a service is written, whether it may run beside the other writers of its volumes. See decision 42.
-import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
+import type { Service, ServiceNames, ServiceRestore, ServiceSpec } from '@skep/contracts';
 import {
+  asksToShare,
+  commonMountsOf,
   deepEqual,
-  exclusiveServerOf,
+  expectsWriters,
   isExclusiveRun,
   isJob,
   isOnNodeDisk,
-  isPreStartStep,
-  looksLikeWebOrWorker,
-  needsDataForItself,
   meetsConstraintsOf,
-  pinSettingOf,
+  pinningOf,
   resolveReplicas,
-  routesOf,
-  runsDatabase,
   runsOneTask,
+  SHARE_VOLUMES_LABEL,
   sharesVolumes,
   sharingBetween,
+  sharingLabelOf,
   stackOfSpec,
-  volumeScopeOf,
+  volumeNameOf,
 } from '@skep/objects';
-import { describeSecondServer } from '@skep/scheduling';
+import { RpcError } from '@skep/ports';
+import { claimsPin, describeSecondServer } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
-import {
-  type FellowWriter,
-  findFellowWriters,
-  hasSameImage,
-  runsSameProgram,
-  type ServiceWrite,
-  writesOf,
-} from './fellow-writers.ts';
-import { findFormerSharing } from './former-sharing.ts';
+import { contentOf } from '../../../orchestration/revisions/revision-content.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
+import { type FellowWriter, findFellowWriters, type ServiceWrite, writesOf } from './fellow-writers.ts';
 
-interface Circumstances extends ServiceWrite {
-  /** The services of the same file, in lower case. Undefined if the client has named no file. */
-  readonly fileNames: ReadonlySet<string> | undefined;
-  /** The write is part of a release, which would never succeed if it waited for a service that it retires. */
-  readonly isRelease: boolean;
-  /** A stack's rollback, which has dealt with the running services that left. */
-  readonly isCheckedRelease: boolean;
-  /** The services that it did not run beside before it was removed. */
-  readonly apartFrom: ReadonlySet<string> | undefined;
+/** Where a spec comes from: a file, a stack's revision, or with neither a command. */
+interface Origin {
+  readonly deployedWith?: ServiceNames | undefined;
+  readonly restore?: ServiceRestore | undefined;
 }
 
-/** The service with the decisions that this write calls for. No other service has to change. */
-export function withSharingDecisions(view: StoreView, after: Service, deployedWith?: ServiceNames): Service {
+/** By name in lower case, the services of that file or revision, and whether the written one shares with them. */
+type Companions = ReadonlyMap<string, boolean>;
+
+/** The service with the decisions that this write calls for. Throws RpcError if new replicas could never start. */
+export function withSharingDecisions(view: StoreView, after: Service, { deployedWith, restore }: Origin = {}): Service {
   if (isJob(after.spec.mode) || writesOf(after).length === 0) return after;
-  const isRelease = isBeingReleased(view, after);
-  const before = view.get('service', after.id);
-  const former = before === undefined ? findFormerSharing(view, after) : undefined;
-  const write: Circumstances = {
-    before,
-    apartFrom: former?.apartFrom,
-    after,
-    fileNames: deployedWith && new Set(deployedWith.items.map((name) => name.toLowerCase())),
-    isRelease,
-    isCheckedRelease: deployedWith === undefined && isRelease,
-  };
+  const write = { before: view.get('service', after.id), after };
+  const file = deployedWith && new Map(deployedWith.items.map((name) => [name.toLowerCase(), true]));
+  const recorded = restore && !file ? recordedCompanions(view, after) : undefined;
   const decisions = new Map(after.sharing?.items.map((one) => [one.serviceId, one]));
-  const decide = (other: Service, allowed: boolean | undefined): void => {
-    const known = sharingBetween(after, other);
-    if (allowed === undefined || known?.allowed === true) return;
-    decisions.set(other.id, { serviceId: other.id, allowed, sequence: (known?.sequence ?? 0) + 1 });
-  };
+
+  const shares =
+    sharingLabelOf(after.spec) ??
+    recorded?.get(keyOf(after)) ??
+    mayOverlap(view, write, file !== undefined || (restore !== undefined && !runsOneTask(after.spec)));
+  if (!shares && restore === undefined) refuseMoreReplicas(view, write);
+  if (shares === asksToShare(after.spec)) decisions.delete(after.id);
+  else decisions.set(after.id, { serviceId: after.id, allowed: shares, sequence: 1 });
+
   const servers = view.list('service').filter((one) => !isJob(one.spec.mode) || isExclusiveRun(one));
-  const fellows = findFellowWriters(view, write, servers);
-  const ofReplicas = mayReplicasShare(view, { before: before ?? former?.service, after }, fellows);
-  const inherited = former && sharingBetween(former.service, former.service)?.allowed;
-  if (after.spec.mode.kind === 'replicated') decide(after, inherited === true || (ofReplicas ?? inherited));
-  for (const fellow of fellows) decide(fellow.other, mayShare(write, fellow));
+  for (const fellow of findFellowWriters(view, write, servers)) {
+    const { id } = fellow.other;
+    const allowed = mayShare(write, fellow, file ?? recorded);
+    const sequence = (sharingBetween(after, fellow.other)?.sequence ?? 0) + 1;
+    if (allowed !== undefined) decisions.set(id, { serviceId: id, allowed, sequence });
+  }
   if (deepEqual([...decisions.values()], after.sharing?.items ?? [])) return after;
   const exists = (id: string): boolean =>
     id === after.id || view.get('service', id) !== undefined || view.tasksOfService(id).length > 0;
   return { ...after, sharing: { items: [...decisions.values()].filter(({ serviceId }) => exists(serviceId)) } };
 }
 
-/** Undefined if there is nothing new to store. */
-function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefined {
-  const { before, after, fileNames } = write;
-  const { other } = fellow;
-  const isInFile = fileNames?.has(other.spec.annotations.name.toLowerCase()) === true;
-  const server = exclusiveServerOf(after.spec.task.container);
-  const isRival =
-    server !== undefined && fellow.hasSameTarget && server === exclusiveServerOf(other.spec.task.container);
-  const isMeant = (isInFile && !isRival) || [after.spec, other.spec].some(sharesVolumes);
-  const wasWriting = before !== undefined && !fellow.isNew && hasReplicas(before);
-  const starts = fellow.isNew || (!wasWriting && hasReplicas(after));
-  if (sharingBetween(after, other) !== undefined) return isMeant || starts ? isMeant : undefined;
-
-  const isSameProgram = isRival || runsSameProgram(after.spec, other.spec, 'any-tag');
-  const stack = stackOfSpec(after.spec);
-  const isSameStack = stack !== undefined && stack === stackOfSpec(other.spec);
-  if (!isSameProgram && !isSameStack) return undefined;
-  const wasApart = write.isCheckedRelease && write.apartFrom?.has(other.spec.annotations.name) === true;
-  const ranTogether = wasWriting || (isSameStack && write.isCheckedRelease && !isRival && !wasApart);
-  if (isMeant || (hasReplicas(other) && ranTogether)) {
-    // Services that run together need no record until one of them is scaled to 0.
-    return hasReplicas(after) && hasReplicas(other) ? undefined : true;
-  }
-  if (!starts || !isSole(other) || (other.retiring === true && write.isRelease)) return undefined;
-  const hasLeftFile = isSameStack && fileNames !== undefined;
-  const isSecond = fellow.isExternal ? isSameProgram && isSameStack : isSameProgram || hasLeftFile;
-  return isSecond || wasApart ? false : undefined;
+/** Whether the service's own tasks may. A file says that anew, and a command changes it only through what it sets. */
+function mayOverlap(view: StoreView, { before, after }: ServiceWrite, isFromFile: boolean): boolean {
+  if (before === undefined) return asksToShare(after.spec);
+  if (holdsReplicas(before)) return false;
+  if (isFromFile) return asksToShare(after.spec);
+  const isMeant = (spec: ServiceSpec): boolean => sharingLabelOf(spec) === true || expectsWriters(spec);
+  const shared = sharesVolumes(before);
+  const shares = isMeant(before.spec) === isMeant(after.spec) ? shared : isMeant(after.spec);
+  if (runsOneTask(after.spec) || commonMountsOf(after.spec).length === 0) return shares;
+  return shares || (shared && !runsOneTask(before.spec)) || pinnedVolumeOf(view, { before, after }) === undefined;
 }
 
-/** The same for the service's own replicas. For a new service, `before` is what its stack had in its place. */
-function mayReplicasShare(
-  view: StoreView,
-  { before, after }: ServiceWrite,
-  fellows: readonly FellowWriter[],
-): boolean | undefined {
-  if (needsDataForItself(after.spec) && !(before && holdsReplicas(before))) {
-    const present = view.get('service', after.id);
-    const hasSeveral = present !== undefined && !runsOneTask(present.spec);
-    return hasSeveral || runsOneTask(after.spec) || soleVolumesOf(view, after).length === 0 ? undefined : false;
-  }
-  if (before === undefined) return undefined;
-  const isDatabase = runsDatabase(after.spec.task.container);
-  const isMeant = isDatabase ? sharesVolumes(after.spec) : expectsWriters(after.spec);
-  if (holdsReplicas(before)) return isMeant || soleVolumesOf(view, after).length === 0 || undefined;
-  if (runsOneTask(before.spec) === runsOneTask(after.spec)) return undefined;
-  // It has had several replicas, and may have them again.
-  if (runsOneTask(after.spec)) return true;
-  // A backup tool beside a database shows nothing, even from its image, but another part of the same application does.
-  const showsSharing = ({ other, hasSameTarget }: FellowWriter): boolean =>
-    !isDatabase &&
-    hasSameTarget &&
-    !isPreStartStep(other) &&
-    !isExclusiveRun(other) &&
-    sharingBetween(after, other)?.allowed !== false &&
-    (areOneApplication(after.spec, other.spec) || expectsWriters(other.spec) || !isSole(other));
-  const isShared = (name: string): boolean => fellows.some((one) => one.volume === name && showsSharing(one));
-  return isMeant || soleVolumesOf(view, after).every(isShared) ? undefined : false;
+function refuseMoreReplicas(view: StoreView, { before, after }: ServiceWrite): void {
+  const mostOf = ({ spec }: Service): number => spec.autoscale?.maxReplicas ?? resolveReplicas(spec.mode) ?? 0;
+  const volume = pinnedVolumeOf(view, { before, after });
+  if (volume === undefined || mostOf(after) <= Math.max(1, before ? mostOf(before) : 0)) return;
+  throw new RpcError(
+    'failed-precondition',
+    `Several replicas of ${after.spec.annotations.name} would write to volume "${volume}", which can corrupt a ` +
+      `database. If the program allows that, give the service the label ${SHARE_VOLUMES_LABEL}=true. Otherwise ` +
+      `keep one replica, or give each its own volume, with a name such as "${volume}-{{.Task.Slot}}".`,
+  );
 }
 
-/** A database that is not recognised has its image in common with its backup tool too. */
-function areOneApplication(scaled: ServiceSpec, other: ServiceSpec): boolean {
-  if (!hasSameImage(scaled, other, 'any-tag')) return false;
-  return runsSameProgram(scaled, other, 'any-tag') || [scaled, other].some(looksLikeWebOrWorker);
+/** A volume of which all replicas would get the same copy. */
+function pinnedVolumeOf(view: StoreView, { before, after }: ServiceWrite): string | undefined {
+  return commonMountsOf(after.spec).flatMap((mount) => {
+    const name = volumeNameOf(after, mount, 1) ?? mount.source;
+    const pin = view.get('pin', name);
+    if (pinningOf(after.spec, mount) === 'ignores' || !isOnNodeDisk(pin?.definition)) return [];
+    const isClaimed = [before ?? after, after].some(({ spec }) => claimsPin(view, spec, { name, mount }));
+    return (pin?.hostname === undefined ? isClaimed : pin.perNode !== true) ? name : [];
+  })[0];
 }
 
-/** Whether the spec shows that the program is a web application, or is meant to run beside a copy of itself. */
-function expectsWriters(spec: ServiceSpec): boolean {
-  const overlaps = spec.update?.order === 'start-first' || spec.autoscale !== undefined;
-  return overlaps || sharesVolumes(spec) || routesOf(spec).length > 0;
+/** Undefined if there is nothing new to store. Two services without a decision share. */
+function mayShare({ before, after }: ServiceWrite, fellow: FellowWriter, companions?: Companions): boolean | undefined {
+  const known = sharingBetween(after, fellow.other)?.allowed;
+  if (known === true) return undefined;
+  const hasLabel = [after, fellow.other].some(({ spec }) => sharingLabelOf(spec) === true);
+  if (hasLabel || companions?.get(keyOf(fellow.other)) === true) return known === false ? true : undefined;
+  const resumes = known === false && before !== undefined && !hasReplicas(before) && hasReplicas(after);
+  return fellow.isNew || resumes ? false : undefined;
 }
 
-/** The volumes that all replicas would write to, although the user has never asked for one shared copy. */
-function soleVolumesOf(view: StoreView, service: Service): readonly string[] {
-  return writesOf(service).flatMap(({ volume, mount }) => {
-    const pin = view.get('pin', volume);
-    const isPinned = pin?.hostname !== undefined && pin.perNode !== true && isOnNodeDisk(pin.definition);
-    // A database is pinned to keep it with its data, not to share that.
-    const setting = pinSettingOf(mount);
-    const isUnasked = setting === undefined || (setting && runsDatabase(service.spec.task.container));
-    return isPinned && volumeScopeOf(mount) === 'service' && isUnasked ? volume : [];
-  });
+/** The revision that a rollback restores counts as a file, apart from the waits that it has recorded. */
+function recordedCompanions(view: StoreView, service: Service): Companions | undefined {
+  const revisions = revisionsOf(view, stackOfSpec(service.spec) ?? '');
+  const restored = revisions.find(({ number }) => number === revisions[0]?.restoredNumber);
+  const recorded = restored && contentOf(restored)?.services;
+  const own = keyOf(service);
+  const decisions = recorded?.flatMap((one) =>
+    (one.sharesWith ?? []).flatMap(({ name, allowed }): [string, boolean][] => {
+      if (keyOf(one) === own) return [[name.toLowerCase(), allowed]];
+      return name.toLowerCase() === own ? [[keyOf(one), allowed]] : [];
+    }),
+  );
+  const others = recorded?.map(keyOf).filter((key) => key !== own) ?? [];
+  return decisions && new Map([...others.map((key) => [key, true] as const), ...decisions]);
 }
 
+function keyOf({ spec }: Pick<Service, 'spec'>): string {
+  return spec.annotations.name.toLowerCase();
+}
+
+/** Whether it has several replicas, of which only one may use each copy of their volume. */
 export function holdsReplicas(service: Service): boolean {
-  return sharingBetween(service, service)?.allowed === false;
-}
-
-/** Whether a copy of its volume has only one of its tasks. */
-function isSole(service: Service): boolean {
-  return service.spec.mode.kind === 'global' || runsOneTask(service.spec) || holdsReplicas(service);
+  return !sharesVolumes(service) && !runsOneTask(service.spec) && commonMountsOf(service.spec).length > 0;
 }
 
 function hasReplicas({ spec }: Service): boolean {
@@ -178,22 +144,24 @@ export function waitsFor(service: Service, first: Service): boolean {
   return hasReplicas(service) && decision?.allowed === false && decision.serviceId === first.id;
 }
 
-/** A global service waits only on the nodes that have the other too. */
-function mayMeet(view: StoreView, ...services: readonly Service[]): boolean {
-  if (services.every(({ spec }) => spec.mode.kind !== 'global')) return true;
-  return view.list('node').some((node) => services.every(({ spec }) => meetsConstraintsOf(spec.task, node)));
+/** The writers for which the service's tasks wait. `services` are all those after the change. */
+export function findAwaited(view: StoreView, write: ServiceWrite, services: readonly Service[]): FellowWriter[] {
+  const { after } = write;
+  // A global service waits only on the nodes that have the other too.
+  const mayMeet = (...both: readonly Service[]): boolean =>
+    both.every(({ spec }) => spec.mode.kind !== 'global') ||
+    view.list('node').some((node) => both.every(({ spec }) => meetsConstraintsOf(spec.task, node)));
+  return (after.sharing === undefined ? [] : findFellowWriters(view, write, services)).filter(
+    ({ other }) => waitsFor(after, other) && hasReplicas(other) && mayMeet(after, other),
+  );
 }
 
-/** Says what the service's tasks will wait for. `services` are all those after the change. */
+/** Says what the service's tasks will wait for. */
 export function sharingWarnings(view: StoreView, write: ServiceWrite, services: readonly Service[]): readonly string[] {
-  const { after } = write;
-  if (after.sharing === undefined || !hasReplicas(after)) return [];
-  const ahead = findFellowWriters(view, write, services).find(
-    ({ other }) => waitsFor(after, other) && hasReplicas(other) && mayMeet(view, after, other),
-  );
-  const { name } = after.spec.annotations;
+  const [ahead] = findAwaited(view, write, services);
+  const { name } = write.after.spec.annotations;
   if (ahead)
     return [`It waits, because ${describeSecondServer(ahead.volume, ahead.other.spec.annotations.name, name)}`];
-  const [volume] = holdsReplicas(after) && !runsOneTask(after.spec) ? soleVolumesOf(view, after) : [];
+  const volume = holdsReplicas(write.after) ? pinnedVolumeOf(view, write) : undefined;
   return volume === undefined ? [] : [`New replicas wait, because ${describeSecondServer(volume, name, name)}`];
 }

@@ -8,6 +8,7 @@ import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
 import { policyOf, volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
 
+const SHARES = { deploy: { labels: { 'com.skep.share-volumes': 'true' } } };
 const scheduled = (schedule, more = {}) => ({ data: { 'x-backup': { schedule, ...more } } });
 
 async function worldWith(services, options) {
@@ -42,7 +43,7 @@ describe('a new writer of a pinned volume', () => {
   it.each([
     ['in one file', { db: server() }, { db: server(), twin: server() }, {}],
     ['if it only reads', { db: server() }, { report: server('pg:16', 'data:/data:ro') }, {}],
-    ['if the volume is external', { db: server() }, { tool: server('tool') }, { external: true }],
+    ['with the label', { db: server() }, { tool: server('tool', 'data:/data', SHARES) }, { external: true }],
     ['if each node has a copy', { db: server() }, { twin: server() }, { 'x-pin': false }],
     ['in another directory', { db: server('pg', subpath('a')) }, { twin: server('pg', subpath('ab')) }, {}],
   ])('is free %s', async (_, first, second, data) => {
@@ -50,37 +51,27 @@ describe('a new writer of a pinned volume', () => {
     expect(await world.release(second, { data })).toEqual([]);
   });
 
-  it('only gets a warning beside a service without replicas', async () => {
+  it('runs beside a service without replicas', async () => {
     const world = await worldWith({ db: server('pg:16', 'data:/data', { scale: 0 }) });
-    expect(await world.release({ postgres: server() })).toEqual([expect.stringContaining('beside service "shop_db"')]);
+    await world.release({ postgres: server() });
+    expect(world.status('shop_postgres').runningTasks).toBe(1);
   });
 
-  it("is refused beside another stack's same image and command, and warned of any other", async () => {
+  it.each([{}, { external: true }])("is refused beside another stack's service, with %j", async (more) => {
     const world = await worldWith({ db: server() });
-    const options = { stack: 'copy', data: { name: 'shop_data' } };
-    const pinned = `pg:16@sha256:${'a'.repeat(64)}`;
-    await expect(world.release({ db: server(pinned) }, options)).rejects.toThrow(/of stack "shop".*external: true/);
-    const tool = { db: server('pg:16', 'data:/data', { command: 'vacuum' }) };
-    expect(await world.release(tool, options)).toEqual([expect.stringContaining('beside service "shop_db"')]);
-    expect(await world.release(tool, options)).toEqual([]);
+    const options = { stack: 'copy', data: { name: 'shop_data', ...more } };
+    await expect(world.release({ tool: server('tool') }, options)).rejects.toThrow(
+      /"shop_db", which is not in this stack.*share-volumes=true/,
+    );
   });
 
-  it('is judged without a file too, as when the Docker CLI deploys', async () => {
-    const world = await worldWith({ db: server() });
-    const create = (stack) => {
-      const [{ spec }] = world.request({ twin: server() }, { stack, data: { name: 'shop_data' } }).desired.services;
-      return world.api.Control.createService({ spec: { ...spec, task: { ...spec.task, networks: [] } } }, aCall());
-    };
-    await expect(create('copy')).rejects.toThrow('same image and command');
-    expect((await create('shop')).warnings.items).toEqual([expect.stringContaining('in use by service "shop_db"')]);
-  });
-
-  it('is refused in a rollback, if another stack has taken the volume over', async () => {
+  it.each([undefined, 'shop_db'])('waits in a rollback of %s, if another stack has taken over', async (service) => {
     const world = await worldWith({ db: server() });
     await world.release({ db: server('pg:16', 'other:/data') });
     await world.release({ db: server() }, { stack: 'copy', data: { name: 'shop_data' } });
-    await expect(world.rollBack()).rejects.toThrow('same image and command');
-    await expect(world.rollBack('shop_db')).rejects.toThrow('same image and command');
+    const count = world.started.length;
+    await world.rollBack(service);
+    expect([world.started.length, world.status('shop_db').runningTasks]).toEqual([count, 1]);
   });
 
   it('does not keep writers that already share from being deployed', async () => {
@@ -216,7 +207,7 @@ describe('a backup policy', () => {
     const data = { name: 'shared', external: true };
     const world = await worldWith({ db: server() }, { data });
     const options = { data: { ...data, ...scheduled('@daily').data } };
-    await world.release({ app: server('app') }, { ...options, stack: 'blog' });
+    await world.release({ app: server('app', 'data:/data', SHARES) }, { ...options, stack: 'blog' });
     expect(world.policy('shared')).toBe('blog_app @daily');
     await expect(world.release({ db: server() }, options)).rejects.toThrow('has its policy from service "blog_app"');
   });

@@ -18,7 +18,7 @@ import { hasCopyOnEachNode, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
-import { refuseSecondServer, type StackFile, writerWarnings } from './volume-writers.ts';
+import { refuseSecondServer, type StackFile } from './volume-writers.ts';
 import { sharingWarnings } from './sharing-decisions.ts';
 
 /** A service that is created, updated or removed. */
@@ -35,7 +35,7 @@ export interface ServiceWarning {
 
 /** Throws RpcError if writing the service would endanger a volume or its backups. What it already has is accepted. */
 export function refuseVolumeHazards(view: StoreView, service: Service, file?: StackFile): void {
-  refuseSecondServer(view, service, file);
+  if (file !== undefined) refuseSecondServer(view, service, file);
   refuseStepOnCopies(view, service);
   const stored = view.get('service', service.id)?.spec.backups?.items ?? [];
   for (const policy of service.spec.backups?.items ?? []) {
@@ -98,7 +98,6 @@ export function computeVolumeChangeWarnings(
       texts.push(
         ...switchWarnings(predecessors, after),
         ...mergeWarnings(view, before, after),
-        ...writerWarnings(view, { before, after }, resulting, file),
         ...sharingWarnings(view, { before, after }, resulting),
       );
     }
