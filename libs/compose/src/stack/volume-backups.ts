@@ -124,17 +124,16 @@ function chooseService(
   const mounts = [...specs].flatMap(([key, spec]) =>
     spec.task.container.mounts
       .filter(({ type, source }) => type === 'volume' && source === volume)
-      .map((mount) => ({
-        key,
-        pinning: isWrittenByReplicas(spec, mount) ? 'claims' : pinningOf(spec, mount),
-        isExternal: isExternalVolume(spec.task, mount),
-      })),
+      .map((mount) => ({ key, spec, mount, pinning: pinningOf(spec, mount) })),
   );
   if (mounts.length === 0) return refuse([], 'no service mounts the volume. Mount it, or remove the key.');
   const users = mounts.filter(({ pinning }) => pinning !== 'ignores');
   const claimants = users.filter(({ pinning }) => pinning === 'claims');
-  // Another stack may pin an external volume.
-  if (claimants.length === 0 && !users.some(({ isExternal }) => isExternal)) {
+  // A deploy pins the volume of replicas, and another stack may pin an external one.
+  const mayBePinned = users.some(
+    (one) => isWrittenByReplicas(one.spec, one.mount) || isExternalVolume(one.spec.task, one.mount),
+  );
+  if (claimants.length === 0 && !mayBePinned) {
     return refuse(
       [],
       'the volume is not pinned to one node, so there is no single copy to back up. ' +

@@ -125,7 +125,7 @@ class SchedulingRun {
     const context = filterContextOf(this.index, first, this.view);
     const filters = filtersFor(first, context);
     const needs = context.localVolumes?.needs;
-    const differsBySlot = needs !== undefined && (hasVolumePerSlot(first) || needs.exclusiveVolume !== undefined);
+    const differsBySlot = needs !== undefined && (hasVolumePerSlot(first) || needs.excludesReplicas);
     if (needs !== undefined && (!needs.isFree || needs.sharedFiles.length > 0 || differsBySlot)) {
       for (const task of tasks) {
         const { length } = this.changes;

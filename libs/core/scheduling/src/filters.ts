@@ -12,7 +12,6 @@ import {
   parseConstraint,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { describeSecondServer } from './local-volumes/first-server.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { describeNeed } from './local-volumes/volume-wait.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
@@ -312,21 +311,9 @@ const isBelowMaxReplicas: FilterMaker = (task, { copiesOn }) => {
   };
 };
 
-const hasOwnCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolumes }) => {
-  const volume = localVolumes?.needs.exclusiveVolume;
-  if (localVolumes === undefined || volume === undefined) return undefined;
-  const why = describeSecondServer(volume, serviceName, serviceName);
-  return {
-    code: 'max-replicas',
-    accepts: ({ node }) => copiesOn(node.id) === 0 && !localVolumes.needs.hasStoppingReplicaOn(node.id),
-    explain: (count) => `on ${nodes(count)}, ${why}`,
-    detail: () => why,
-  };
-};
-
 const hasNoRivalServer: FilterMaker = (_task, { localVolumes }) => {
   if (localVolumes === undefined) return undefined;
-  const rivalOn = ({ node }: Candidate): string | undefined => localVolumes.needs.describeRivalOn(node);
+  const rivalOn = ({ node }: Candidate): string | undefined => localVolumes.needs.describeFirstServer(node);
   const detail = (refused: readonly Candidate[]): string => refused.map(rivalOn).find(Boolean) ?? '';
   return {
     code: 'local-volume',
@@ -374,15 +361,13 @@ const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
 const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
   if (localVolumes === undefined) return undefined;
   const { view, needs } = localVolumes;
-  const taken = needs.describeFirstServer();
   const reasonOf = ({ node }: Candidate): string => {
     const need = needs.refusing(node.id);
-    if (need !== undefined) return describeNeed(view, need);
-    return taken ?? 'the previous task may still write to its volume';
+    return need ? describeNeed(view, need) : 'the previous task may still write to its volume';
   };
   return {
     code: 'local-volume',
-    accepts: ({ node }) => (taken ?? needs.refusing(node.id) ?? needs.stillWrittenOn(node.id)) === undefined,
+    accepts: ({ node }) => (needs.refusing(node.id) ?? needs.stillWrittenOn(node.id)) === undefined,
     explain: (count) => `local volume unavailable on ${nodes(count)}`,
     detail: (refused) => [...new Set(refused.map(reasonOf))].slice(0, KINDS_NAMED_MAX).join('; '),
   };
@@ -435,7 +420,6 @@ const OF_ROOM: readonly FilterMaker[] = [
   hasGeneric,
   hasFreePorts,
   isBelowMaxReplicas,
-  hasOwnCopy,
   isOutsideNetworks,
   canHaveClusterVolumes,
 ];

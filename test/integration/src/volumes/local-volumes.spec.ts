@@ -127,7 +127,7 @@ volumes: { data: {}, cache: {} }
     expect(await as('viewer', 'release', 'shop_data')).toMatchObject(refused('needs the operator role'));
     expect(await as('blog', 'ls', '--local', '-q')).toMatchObject({ code: 0, stdout: '' });
     expect(await as('blog', 'release', 'shop_data')).toMatchObject(refused('another stack'));
-    expect(await as('blog', 'rm', '--node', 'w1', 'shop_cache')).toMatchObject(refused('another stack'));
+    expect(await as('blog', 'rm', '--node', home.name, 'shop_data')).toMatchObject(refused('another stack'));
   });
 
   it('hold their task while the node is gone, and are adopted when the machine joins again', async () => {

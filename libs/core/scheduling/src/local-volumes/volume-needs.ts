@@ -8,6 +8,7 @@ import {
   meetsConstraintsOf,
   pinningOf,
   runsOneTask,
+  sharesVolumes,
   STACK_LABEL,
 } from '@skep/objects';
 import { type Change, type StoreView, writeOf } from '@skep/store';
@@ -20,7 +21,7 @@ import {
   tasksWithVolume,
   volumesBoundTogether,
 } from './volume-users.ts';
-import { describeSecondServer, exclusiveMountsOf, findFirstServer, findRivalOn } from './first-server.ts';
+import { describeSecondServer, findFirstServer } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
@@ -101,44 +102,22 @@ export class VolumeNeeds {
     });
   }
 
-  /** Why the task must wait for another server of one of its volumes. Undefined if there is none. */
-  describeFirstServer(): string | undefined {
+  /** Why the task must wait for another server of one of its volumes: on the node, or else on that of its data. */
+  describeFirstServer(node = this.view.get('node', this.nodeIds?.[0] ?? '')): string | undefined {
     const { view, service, task } = this;
     for (const need of this.needs) {
-      const first = findFirstServer(view, { service, task }, need);
-      if (first !== undefined) return this.describeWait(need, first);
+      const first = node && findFirstServer(view, { service, task }, need, node);
+      if (first === undefined) continue;
+      return view.get('service', first.serviceId) === undefined
+        ? `volume "${need.name}" is in use by the removed service "${first.serviceName}", which has yet to stop`
+        : describeSecondServer(need.name, first.serviceName, task.serviceName);
     }
     return undefined;
   }
 
-  /** Likewise for one node's copies. */
-  describeRivalOn(node: Node): string | undefined {
-    const { view, service, task } = this;
-    for (const need of this.needs) {
-      const rival = findRivalOn(view, { service, task }, need, node);
-      if (rival !== undefined) return this.describeWait(need, rival);
-    }
-    return undefined;
-  }
-
-  private describeWait({ name }: VolumeNeed, first: Task): string {
-    return this.view.get('service', first.serviceId) === undefined
-      ? `volume "${name}" is in use by the removed service "${first.serviceName}", which has yet to stop`
-      : describeSecondServer(name, first.serviceName, this.task.serviceName);
-  }
-
-  /** For several replicas that must not share, a volume of which a node's copy can serve only one. */
-  get exclusiveVolume(): string | undefined {
-    const mounts = runsOneTask(this.service.spec) ? [] : exclusiveMountsOf(this.service);
-    return this.needs.find(({ mount }) => mounts.some(({ source }) => source === mount.source))?.name;
-  }
-
-  /** Whether another slot's task is still stopping on the node. */
-  hasStoppingReplicaOn(nodeId: string): boolean {
-    const { serviceId, slot } = this.task;
-    return this.view
-      .tasksOfService(serviceId)
-      .some((other) => other.nodeId === nodeId && other.slot !== slot && isWindingDown(other));
+  /** Whether the task's place depends on where the other replicas are. */
+  get excludesReplicas(): boolean {
+    return !runsOneTask(this.service.spec) && !sharesVolumes(this.service);
   }
 
   /**

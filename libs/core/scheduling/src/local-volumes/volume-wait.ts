@@ -89,11 +89,7 @@ export function describeVolumeWait(
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
     return `${place}, which is ${state}. ${remedy('reachable')}`;
   }
-  const rival = needs.describeRivalOn(node);
-  if (rival !== undefined) return rival;
   const refusal = refusalOn(node);
-  // Separate copies would split a database.
-  if (refusal !== undefined && needs.exclusiveVolume !== undefined) return `${place}. On that node, ${refusal}`;
   if (refusal !== undefined) {
     return (
       `${place} (${refusal}). Make the task fit there, move the volume (${move}), ` +

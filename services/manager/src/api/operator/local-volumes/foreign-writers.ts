@@ -23,14 +23,6 @@ import type { ListedContainer } from './node-copies.ts';
 /** A node that does not answer in this time must not keep a deploy from replacing its tasks. */
 const DEADLINE_MS = 3_000;
 
-/** `source` is what an engine calls it: the volume's name, or a host path. */
-interface Joining {
-  readonly spec: ServiceSpec;
-  readonly source: string;
-  /** Unset if the service may use any node's copy. */
-  readonly nodeId: string | undefined;
-}
-
 /** Refuses such a write, and the plan of such a deploy. A rollback is never refused. */
 export function withForeignWriterChecks(
   handlers: RpcHandlers<ControlMethods>,
@@ -94,8 +86,8 @@ async function findRefusals(
   return new Map(answers.flatMap(({ value }) => value));
 }
 
-/** What the service would write to, and does not now. */
-function joiningsOf(view: StoreView, spec: ServiceSpec): readonly Joining[] {
+/** What the service would start to write to, as an engine calls it, with the node of the only copy that counts. */
+function joiningsOf(view: StoreView, spec: ServiceSpec): { spec: ServiceSpec; source: string; nodeId: string }[] {
   if (isJob(spec.mode) || sharingLabelOf(spec) === true || resolveReplicas(spec.mode) === 0) return [];
   const before = view.byName('service', spec.annotations.name)?.spec;
   const had = before === undefined || resolveReplicas(before.mode) === 0 ? [] : dataMountsOf(before);
@@ -103,7 +95,7 @@ function joiningsOf(view: StoreView, spec: ServiceSpec): readonly Joining[] {
     const name = volumeNameOf({ id: '', spec }, mount, 1);
     if (name === undefined || had.some(({ source }) => source === mount.source)) return [];
     const pin = pinningOf(spec, mount) === 'ignores' ? undefined : view.get('pin', name);
-    const nodeId = pin?.hostname !== undefined && pin.perNode !== true ? pin.nodeId : undefined;
+    const nodeId = pin?.hostname !== undefined && pin.perNode !== true ? pin.nodeId : '';
     return { spec, source: mount.type === 'bind' ? mount.source : name, nodeId };
   });
 }

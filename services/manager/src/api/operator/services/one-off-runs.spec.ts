@@ -133,7 +133,7 @@ it.each([
   ['', 'postgres', '-c fsync=off', true],
   ['-c a=1', 'postgres', 'postgres --single', true],
   ['postgres -c a=1', 'postgres', 'postgres', true],
-  ['', 'store serve', 'store serve --debug', true],
+  ['', '/bin/store serve', 'store serve --debug', true],
   ['python manage.py runserver', '', 'python manage.py runserver', true],
   ['', 'postgres', 'postgres --version', false],
   ['', 'postgres', 'psql -h db -U postgres', false],

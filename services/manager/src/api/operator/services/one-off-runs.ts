@@ -124,12 +124,17 @@ function mustRunAlone(view: StoreView, service: Service): boolean {
  * twice, its image's command counts too. This guards against mistakes: a shell can start anything.
  */
 export function repeatsCommand(run: Program, own: Program, imageArgs: readonly string[], isAlone: boolean): boolean {
-  const given = [...run.command, ...run.args].join(' ').trim();
+  const lineOf = (...words: readonly string[]): string =>
+    words
+      .join(' ')
+      .trim()
+      .replace(/^\/\S*\//, '');
+  const given = lineOf(...run.command, ...run.args);
   if (/(^| )--(help|version)$/.test(given)) return false;
   // An image's entrypoint passes leading options on to its server.
   if (given === '' || given.startsWith('-')) return true;
-  const ownLine = [...own.command, ...own.args].join(' ').trim();
-  const lines = isAlone || ownLine === '' ? [ownLine, imageArgs.join(' ')] : [ownLine];
+  const ownLine = lineOf(...own.command, ...own.args);
+  const lines = isAlone || ownLine === '' ? [ownLine, lineOf(...imageArgs)] : [ownLine];
   return lines.some((line) => given === line || given.startsWith(`${line} -`));
 }
 
