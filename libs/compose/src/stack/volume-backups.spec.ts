@@ -66,6 +66,15 @@ describe('x-backup', () => {
     expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.dump runs a script')));
   });
 
+  it.each([
+    ['', ['shop_web']],
+    [`, ${DB}`, ['shop_db']],
+  ])('gives the policy to replicas only if no single task writes there: %s', (more, names) => {
+    const web = 'web: { image: web, scale: 2, volumes: ["data:/data"] }';
+    const holders = specsOf(read('x-backup: { check: "true" }', web + more)).filter(({ backups }) => backups);
+    expect(holders.map(({ annotations }) => annotations.name)).toEqual(names);
+  });
+
   it('does not ask for ON_ERROR_STOP with a dump that always has an error', () => {
     expect(read('x-backup: { dump: pg_dumpall, restore: psql }').warnings).toEqual([]);
   });

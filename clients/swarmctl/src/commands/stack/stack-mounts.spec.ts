@@ -144,9 +144,9 @@ describe("a project's paths", () => {
     ]);
   });
 
-  it('are pinned for replicas only if another service shares them', async () => {
+  it('are pinned for replicas, alone or with another service', async () => {
     const a = { volumes: ['./d:/d'], deploy: { replicas: 2 } };
-    expect((await plan({ a })).said).toContain('per-node volume');
+    expect((await plan({ a })).said).toContain('is the pinned volume');
     const after = await plan({ a, b: a });
     expect(after.said).not.toContain('per-node volume');
     expect((await plan({ a, b: a }, {}, { after })).specs).toEqual(after.specs);

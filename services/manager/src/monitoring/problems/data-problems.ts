@@ -82,8 +82,8 @@ function splitProblems(view: StoreView): readonly Problem[] {
       ...{ kind: 'volume-wait', key: 'copies', severity: 'warning', subject: 'volume', subjectId: name, stack },
       title: `Volume ${name} has a separate copy on ${size} nodes`,
       reason:
-        'A replica does not see what those on other nodes write. If that is meant, set "x-pin: false" on the volume. ' +
-        'Otherwise bring the files together, and set "x-pin: true".',
+        'A replica does not see what those on other nodes write. If that is meant, set "x-pin: false", or ":ro" if ' +
+        'they only read. Otherwise bring the files together, and set "x-pin: true".',
       command: `swarmctl volume inspect --pretty ${name}`,
     });
   });

@@ -64,8 +64,9 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
     if (mount.readOnly || mount.existingVolume === true || isExternalVolume(spec.task, mount)) return undefined;
     if (servicesMounting(view, name).some((use) => claimsOnWrite(use.service.spec, use.mount))) return undefined;
     return (
-      `several replicas write to ${subject}, and each node has its own copy of it. To keep one copy and run all ` +
-      'replicas on its node, set "x-pin: true" on the volume, or volume-pin in --mount.'
+      `several replicas write to ${subject}, and each node has its own copy of it. Two on one node can corrupt ` +
+      'a database. To keep one copy and run all replicas on its node, set "x-pin: true" on the volume, or volume-pin ' +
+      'in --mount.'
     );
   }
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');

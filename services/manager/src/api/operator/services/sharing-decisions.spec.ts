@@ -302,8 +302,7 @@ describe('services that share', () => {
     const world = new World();
     await world.release({ a, b });
     await world.release({ a }, { prune: true });
-    await world.rollBack();
-    expect(world.running).toBe('a b');
+    expect([await world.rollBack(), world.running]).toEqual([[], 'a b']);
   });
 
   it('are named by a plan, with the key that changes it', async () => {
