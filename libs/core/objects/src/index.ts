@@ -413,7 +413,6 @@ export {
   directoryOf,
   expectsWriters,
   SHARE_VOLUMES_LABEL,
-  needsDataForItself,
   sharesVolumes,
   sharingBetween,
   sharingLabelOf,

@@ -32,11 +32,6 @@ export function writesAlone(service: Service): boolean {
   return !sharesVolumes(service) && service.spec.task.container.mounts.some(isWritable);
 }
 
-/** Like `writesAlone`, without the service's stored decision. */
-export function needsDataForItself(spec: ServiceSpec): boolean {
-  return !(sharingLabelOf(spec) ?? asksToShare(spec)) && spec.task.container.mounts.some(isWritable);
-}
-
 /** The volumes that all replicas write to. None if each replica also has one of its own, and so keeps its data there. */
 export function commonMountsOf(spec: ServiceSpec): readonly Mount[] {
   const mounts = spec.mode.kind === 'replicated' ? dataMountsOf(spec) : [];

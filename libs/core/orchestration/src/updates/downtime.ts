@@ -2,10 +2,10 @@ import type { Mount, Route, Service, Task } from '@skep/contracts';
 import {
   hasHostPorts,
   isLocalVolume,
-  needsDataForItself,
   resolveReplicas,
   resolveUpdateConfig,
   routesOf,
+  writesAlone,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { stoppedMigrationWarning } from '../dependencies/migrations.ts';
@@ -56,7 +56,7 @@ function overlapObstacle(view: StoreView, service: Service, running: readonly Ta
   const canOverlap = (task: Task): boolean =>
     room.canOverlap({ slot: { nodeId: task.slot === 0 ? task.nodeId : '' }, outdated: [task] });
   if (running.some(canOverlap)) return undefined;
-  if (needsDataForItself(service.spec)) return overlapRisk(service);
+  if (writesAlone(service)) return overlapRisk(service);
   return hasHostPorts(service.spec) ? 'both tasks would need the same host port' : 'no node can run a second task';
 }
 

@@ -1,5 +1,5 @@
 import type { Node, Task } from '@skep/contracts';
-import { hasHostPorts, isTerminal, needsDataForItself, resolvePort } from '@skep/objects';
+import { hasHostPorts, isTerminal, resolvePort, writesAlone } from '@skep/objects';
 import { bindingHostDataOf, VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
 import { hasRoomFor } from '../node-room.ts';
 import type { Slot } from '../slots/slot.ts';
@@ -37,7 +37,7 @@ export class OverlapRoom {
 
   canOverlap({ slot, outdated }: { readonly slot: Pick<Slot, 'nodeId'>; readonly outdated: readonly Task[] }): boolean {
     const { service } = this.context;
-    if (needsDataForItself(service.spec)) return false;
+    if (writesAlone(service)) return false;
     // If the old or the new task binds host ports, the old one might block the new one.
     if (hasHostPorts(service.spec) || outdated.some(bindsPorts)) return false;
     if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;

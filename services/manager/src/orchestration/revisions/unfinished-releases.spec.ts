@@ -68,7 +68,9 @@ const startFirst = { update_config: { order: 'start-first' } };
 const routed = (image, deploy = {}) => ({ image, deploy, 'x-routes': ['a.test:80,tls=off'] });
 
 describe('a backup of a start-first service', () => {
-  const file = (image) => ({ web: { image, volumes: ['rows:/rows'], deploy: startFirst } });
+  const file = (image) => ({
+    web: { image, volumes: ['rows:/rows'], deploy: { ...startFirst, labels: ['com.skep.share-volumes=true'] } },
+  });
 
   it('is followed by the old version after a failed release', async () => {
     const shop = new Shop();

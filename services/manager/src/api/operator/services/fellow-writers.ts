@@ -1,14 +1,6 @@
 // Which services write to the same directory of a pinned volume, or of a global service's copy of a volume.
-import type { Mount, Service, ServiceSpec } from '@skep/contracts';
-import {
-  deepEqual,
-  directoryOf,
-  isOnNodeDisk,
-  listedImageName,
-  pinningOf,
-  volumeNameOf,
-  writesOverlap,
-} from '@skep/objects';
+import type { Mount, Service } from '@skep/contracts';
+import { directoryOf, isOnNodeDisk, pinningOf, volumeNameOf, writesOverlap } from '@skep/objects';
 import { claimsPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -64,21 +56,4 @@ export function writesOf(service: Service): Writes {
   });
   WRITES.set(service, writes);
   return writes;
-}
-
-type TagRule = 'same-tag' | 'any-tag';
-
-export function runsSameProgram(first: ServiceSpec, second: ServiceSpec, tags: TagRule): boolean {
-  const [a, b] = [first.task.container, second.task.container];
-  return hasSameImage(first, second, tags) && deepEqual([a.command, a.args], [b.command, b.args]);
-}
-
-/** The digest does not count, because each deploy may pin the same tag to another. */
-export function hasSameImage(first: ServiceSpec, second: ServiceSpec, tags: TagRule): boolean {
-  const [a, b] = [first.task.container, second.task.container];
-  const nameOf = (image: string): string => {
-    const name = listedImageName(image.replace(/@.*/, ''));
-    return (tags === 'any-tag' ? name?.replace(/:[^:]*$/, '') : name) ?? image;
-  };
-  return nameOf(a.image) === nameOf(b.image) || (Boolean(a.imageId) && a.imageId === b.imageId);
 }
