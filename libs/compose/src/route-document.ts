@@ -28,6 +28,7 @@ export const routeSchema: Schema = {
       sticky_cookie: ['Cookie that keeps a client with one task', text('a cookie name')],
       timeout: ['How long a task may be silent in a response (default 60s)', text('a duration such as 5m')],
       idle_timeout: ['How long a WebSocket or gRPC stream may be silent (default 1h)', text('a duration such as 5m')],
+      check: ["Path that is requested to judge a release (default: the route's own)", text('a path such as /health')],
     },
     ['host'],
   ),
@@ -44,6 +45,7 @@ const ORIGINS: Readonly<Record<string, string>> = {
   stickyCookie: 'sticky_cookie',
   responseTimeoutMs: 'timeout',
   idleTimeoutMs: 'idle_timeout',
+  checkPath: 'check',
 };
 
 export function toRoutes(

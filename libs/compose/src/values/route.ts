@@ -55,6 +55,7 @@ const OPTIONS: ReadonlyMap<string, Option> = new Map(
     'sticky-cookie': text((stickyCookie) => ({ stickyCookie })),
     timeout: duration('responseTimeoutMs'),
     'idle-timeout': duration('idleTimeoutMs'),
+    check: text((checkPath) => ({ checkPath })),
   }),
 );
 
@@ -122,6 +123,7 @@ export function formatRoute(route: Route): string {
     ['sticky-cookie', route.stickyCookie],
     ['timeout', responseTimeoutMs === undefined ? undefined : formatDuration(responseTimeoutMs)],
     ['idle-timeout', idleTimeoutMs === undefined ? undefined : formatDuration(idleTimeoutMs)],
+    ['check', route.checkPath],
   ];
   const written = options.flatMap(([name, given]) => (given === undefined ? [] : [`${name}=${given}`]));
   return [`${host}${path}${port === undefined ? '' : `:${port}`}`, ...written].join(',');

@@ -7178,6 +7178,11 @@ export const descriptor = {
          "oneof": [
           "backendTls"
          ]
+        },
+        "_checkPath": {
+         "oneof": [
+          "checkPath"
+         ]
         }
        },
        "fields": {
@@ -7276,6 +7281,13 @@ export const descriptor = {
         "backendTls": {
          "type": "bool",
          "id": 871,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "checkPath": {
+         "type": "string",
+         "id": 15,
          "options": {
           "proto3_optional": true
          }
@@ -8585,6 +8597,11 @@ export const descriptor = {
          "oneof": [
           "maintenancePages"
          ]
+        },
+        "_probesRoutes": {
+         "oneof": [
+          "probesRoutes"
+         ]
         }
        },
        "fields": {
@@ -8616,6 +8633,13 @@ export const descriptor = {
         "maintenancePages": {
          "type": "bool",
          "id": 1320,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "probesRoutes": {
+         "type": "bool",
+         "id": 2,
          "options": {
           "proto3_optional": true
          }
@@ -14894,7 +14918,8 @@ export const descriptor = {
           "rotateKeys",
           "findImage",
           "openTunnel",
-          "volumeOrder"
+          "volumeOrder",
+          "probeRoutes"
          ]
         }
        },
@@ -14926,6 +14951,44 @@ export const descriptor = {
         "volumeOrder": {
          "type": "VolumeOrder",
          "id": 50
+        },
+        "probeRoutes": {
+         "type": "ProbeRoutes",
+         "id": 7
+        }
+       }
+      },
+      "ProbeRoutes": {
+       "fields": {
+        "probes": {
+         "rule": "repeated",
+         "type": "RouteProbe",
+         "id": 1
+        }
+       }
+      },
+      "RouteProbe": {
+       "fields": {
+        "route": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 2
+        },
+        "path": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "RouteStatuses": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 1
         }
        }
       },
@@ -14982,6 +15045,10 @@ export const descriptor = {
         "volumeOrder": {
          "type": "VolumeOrderResult",
          "id": 50
+        },
+        "routeStatuses": {
+         "type": "RouteStatuses",
+         "id": 5
         }
        }
       },
@@ -19267,6 +19334,19 @@ export const descriptor = {
         "failedPaths": {
          "type": "FailedPaths",
          "id": 1420
+        },
+        "healthyBefore": {
+         "type": "HealthyServices",
+         "id": 22
+        }
+       }
+      },
+      "HealthyServices": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

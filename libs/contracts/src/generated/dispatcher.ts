@@ -625,7 +625,28 @@ export type NodeInquiry =
   | ({ readonly kind: 'rotate-keys' } & RotateKeys)
   | ({ readonly kind: 'find-image' } & FindImage)
   | ({ readonly kind: 'open-tunnel' } & OpenTunnel)
-  | ({ readonly kind: 'volume-order' } & VolumeOrder);
+  | ({ readonly kind: 'volume-order' } & VolumeOrder)
+  | ({ readonly kind: 'probe-routes' } & ProbeRoutes);
+
+/**
+ * Sends one GET for each route through the node's proxy, past its allowlist, password and maintenance. The proxy
+ * counts none of them. Only for nodes that report `probes_routes`.
+ */
+export interface ProbeRoutes {
+  readonly probes: readonly RouteProbe[];
+}
+
+export interface RouteProbe {
+  /** The host and path, as in "example.com/api". */
+  readonly route: string;
+  readonly serviceName: string;
+  readonly path: string;
+}
+
+export interface RouteStatuses {
+  /** One HTTP status for each probe. 0 if the proxy does not have the route, or no answer came within 5 s. */
+  readonly items: readonly number[];
+}
 
 /**
  * Starts a key rotation for encrypted networks. The node responds at once; the rotation finishes when its peers have
@@ -659,6 +680,8 @@ export interface NodeAnswer {
   readonly foundImage?: ResolveImageResponse;
   /** The result of a VolumeOrder. */
   readonly volumeOrder?: VolumeOrderResult;
+  /** The result of ProbeRoutes. */
+  readonly routeStatuses?: RouteStatuses;
 }
 
 /** Connects a standalone container to an attachable network. Idempotent. */

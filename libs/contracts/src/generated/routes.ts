@@ -61,6 +61,8 @@ export interface Route {
   readonly hsts?: boolean;
   /** The proxy speaks HTTP/1.1 over TLS to tasks, and does not verify their certificates. Users write "protocol=https". */
   readonly backendTls?: boolean;
+  /** The path that the proxy requests from the route's service before and after a release. Default: `path`, or "/". */
+  readonly checkPath?: string;
 }
 
 /** Makes a stack's routes answer 503. */

@@ -77,7 +77,7 @@ export interface ServiceState {
   readonly transfers?: NodeTransfers;
   /** Set if it has failed because its tasks answered with 5xx. */
   readonly failedPaths?: FailedPaths;
-  /** Only in JudgeServices. Set if all have succeeded, but its tasks, or those in front of it, mostly answer with 5xx. */
+  /** Only in JudgeServices. Set if all have succeeded, but it, or a routed service in front of it, answers with 5xx. */
   readonly answersWarning?: string;
   /** Set if the first task on a new volume has failed since the change, and that does not fail the change. */
   readonly firstStartWarning?: string;

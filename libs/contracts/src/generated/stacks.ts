@@ -95,8 +95,14 @@ export interface StackRevision {
   readonly warnings?: WarningDigests;
   /** It failed before all of its services were written. */
   readonly incomplete?: boolean;
-  /** Set if it failed because new tasks answered with 5xx. */
+  /** Set if it failed because of 5xx answers. */
   readonly failedPaths?: FailedPaths;
+  /** For a deploy that found only some services healthy, those. Its automatic rollback takes them no further back. */
+  readonly healthyBefore?: HealthyServices;
+}
+
+export interface HealthyServices {
+  readonly names: readonly string[];
 }
 
 /** Where a revision came from, as its client says. The leader makes one short line of each text. */

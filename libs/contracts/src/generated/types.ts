@@ -495,6 +495,8 @@ export interface ProxyDescription {
   readonly extendedOptions?: boolean;
   /** As `probes_ports`. */
   readonly maintenancePages?: boolean;
+  /** The worker takes ProbeRoutes. */
+  readonly probesRoutes?: boolean;
 }
 
 /** Why a worker exits. */

@@ -12,6 +12,9 @@ export const FEATURE_LEVEL_SUPPORTED = 12;
 /** From this level on no stored message quotes output without recording that. */
 export const LEVEL_OF_RECORDED_QUOTES = 12;
 
+/** From this level on a route can have `checkPath`, and a revision `healthyBefore`. */
+export const LEVEL_OF_RELEASE_CHECKS = 12;
+
 /** The oldest release whose programs may run beside this one. What earlier ones have stored is migrated. */
 export const PREVIOUS_RELEASE = { version: '0.4.0', featureLevel: 11 } as const;
 

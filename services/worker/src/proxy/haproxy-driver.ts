@@ -1,12 +1,14 @@
 import { Permits } from '@skep/adapter-system';
 import { backOffMs, messageOf } from '@skep/base';
+import type { RouteProbe } from '@skep/contracts';
 import { timeoutSignal } from '@skep/ports';
-import { checkPlan } from './checked-plan.ts';
+import { type CheckedRoute, checkPlan } from './checked-plan.ts';
 import { HaproxyInstance } from './haproxy-instance.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
 import { ProxyFiles } from './proxy-files.ts';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
 import { RouteMetrics } from './route-metrics.ts';
+import { requestRoute } from './route-probe.ts';
 
 const CHECK_PERIOD_MS = 1_000;
 /** After a failure the period doubles up to this. */
@@ -14,6 +16,8 @@ const RETRY_PERIOD_MAX_MS = 10_000;
 
 /** A scrape waits this long for a reload to end, and then reports the previous counts. */
 const SCRAPE_WAIT_MS = 2_000;
+
+const PROBE_WAIT_MS = 5_000;
 
 const PROBLEMS_SHOWN_MAX = 3;
 
@@ -26,6 +30,7 @@ export class HaproxyDriver implements NodeProxy {
   private readonly instance: HaproxyInstance;
   private readonly turn = new Permits(1);
   private plan: ProxyPlan | undefined;
+  private routes: readonly CheckedRoute[] = [];
   private credentials: ProxyCredentials | undefined;
   private isPending = false;
   private failures = 0;
@@ -58,6 +63,19 @@ export class HaproxyDriver implements NodeProxy {
       const listed = this.plan?.routes.flatMap(({ backends }) => backends.map(({ id }) => id));
       return this.instance.findDraining(new Set(listed));
     });
+  }
+
+  probe(probes: readonly RouteProbe[]): Promise<readonly number[]> {
+    const { clock, runDirectory, signal } = this.options;
+    const patience = clock.sleep(PROBE_WAIT_MS, signal).then(() => 0);
+    const statusOf = async (probe: RouteProbe): Promise<number> => {
+      const route = this.routes.find((one) => one.name === probe.route && one.serviceName === probe.serviceName);
+      if (route === undefined) return 0;
+      const status = await requestRoute(runDirectory, route, probe.path).catch(() => 0);
+      this.metrics.leaveOut(route, status);
+      return status;
+    };
+    return Promise.all(probes.map((probe) => Promise.race([statusOf(probe), patience])));
   }
 
   private async supervise(): Promise<void> {
@@ -97,6 +115,7 @@ export class HaproxyDriver implements NodeProxy {
   private async serve(plan: ProxyPlan): Promise<readonly string[]> {
     const credentials = this.credentials ?? (await this.files.loadCredentials());
     const checked = checkPlan(plan, credentials);
+    this.routes = checked.routes;
     this.metrics.follow(checked.routes);
     const problems = await this.instance.serve(checked);
     // After serving, so that a full disk does not stop it.

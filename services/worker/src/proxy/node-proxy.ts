@@ -24,6 +24,9 @@ export function createNodeProxy(options: NodeProxyOptions): NodeProxy {
     async drainingBackends() {
       return (await (await loading)?.drainingBackends()) ?? new Set();
     },
+    async probe(probes) {
+      return (await driver?.probe(probes)) ?? [];
+    },
     get problem() {
       return driver?.problem;
     },

@@ -1,4 +1,4 @@
-import type { Maintenance, Route } from '@skep/contracts';
+import type { Maintenance, Route, RouteProbe } from '@skep/contracts';
 
 /** Everything that this node's proxy serves. The network agent computes it, and the proxy carries it out. */
 export interface ProxyPlan {
@@ -52,6 +52,8 @@ export interface NodeProxy {
   apply(plan: ProxyPlan | undefined): Promise<void>;
   /** The IDs of backends that the plan no longer lists, but that still have requests in flight. */
   drainingBackends(): Promise<ReadonlySet<string>>;
+  /** Sends one GET for each probe, and resolves as `RouteStatuses` describes. */
+  probe(probes: readonly RouteProbe[]): Promise<readonly number[]>;
   /** Why the proxy does not serve the plan, with the remedy. Undefined if it does. */
   readonly problem: string | undefined;
   /** Whether it still serves an earlier plan, because applying the last one has failed. False if it does not run. */

@@ -7,6 +7,7 @@ import { ARRIVAL_LINES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULE
 import { renderLoginHops } from './render-logins.ts';
 import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
 import { POOL_CHOICE, REPEATABLE_RULE, renderRepeats } from './render-reuse.ts';
+import { renderProbeFrontend } from './route-probe.ts';
 import { addressRules, IS_GRPC, isInList, routingRules } from './routing-rules.ts';
 
 const LOG_FORMAT = [
@@ -59,6 +60,7 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
       // A load balancer moves only new connections.
       ...(plan.isLeaving ? ['http-after-response set-header connection close unless { status 101 }'] : []),
     ]),
+    renderProbeFrontend(plan.routes),
     renderHop(DIRECT_HOP, HOP_SOCKET),
     renderLoginHops(passwordListsOf(plan)),
   ].join('');

@@ -85,7 +85,7 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
   for (const { name: pool, route, slots } of pools) {
     if (route === undefined) continue;
     const { name, host, path, isExact } = route;
-    const id = digestOf(`${name} ${route.serviceName}`);
+    const id = routeIdOf(route);
     const fields: Record<Field, string | number> = {
       pool,
       name,
@@ -122,6 +122,10 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
     }
   }
   return maps;
+}
+
+export function routeIdOf({ name, serviceName }: CheckedRoute): string {
+  return digestOf(`${name} ${serviceName}`);
 }
 
 export function strippedSegmentsOf({ stripsPrefix, path }: CheckedRoute): number {

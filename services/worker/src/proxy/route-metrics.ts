@@ -19,6 +19,8 @@ const BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 3
 interface Totals {
   readonly labels: { readonly route: string; readonly service: string };
   readonly requests: Map<string, number>;
+  /** By class, the probes that are still to be subtracted from HAProxy's counts. */
+  readonly probes: Map<string, number>;
   /** By the response's time in milliseconds, as HAProxy has rounded it. */
   readonly responses: Map<number, number>;
 }
@@ -60,7 +62,8 @@ export class RouteMetrics {
     this.totals = new Map(
       routes.map((route) => {
         const labels = { route: route.name, service: route.serviceName };
-        return [keyOf(route), this.totals.get(keyOf(route)) ?? { labels, requests: new Map(), responses: new Map() }];
+        const empty = { labels, requests: new Map(), probes: new Map(), responses: new Map() };
+        return [keyOf(route), this.totals.get(keyOf(route)) ?? empty];
       }),
     );
   }
@@ -75,10 +78,19 @@ export class RouteMetrics {
         const key = `${pool} ${name}`;
         const added = Math.max(0, count - (counters.get(key) ?? 0));
         raise(counters, key, added);
-        const requests = totals.get(pool)?.requests;
-        if (requests !== undefined) raise(requests, name, added);
+        const own = totals.get(pool);
+        if (own === undefined) continue;
+        const probeCount = Math.min(added, own.probes.get(name) ?? 0);
+        raise(own.probes, name, -probeCount);
+        raise(own.requests, name, added - probeCount);
       }
     }
+  }
+
+  /** A pool counts a probe like any request. */
+  leaveOut(route: CheckedRoute, status: number): void {
+    const probes = this.totals.get(keyOf(route))?.probes;
+    if (probes !== undefined && status > 0) raise(probes, `${Math.floor(status / 100)}xx`, 1);
   }
 
   addTimes(route: CheckedRoute, ms: number, count: number): void {

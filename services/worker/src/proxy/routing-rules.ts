@@ -1,4 +1,4 @@
-import { PROXY_HTTPS_PORT } from '@skep/objects';
+import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
 import { type CheckedPlan, type CheckedRoute, passwordListsOf } from './checked-plan.ts';
 import { READ_HOST } from './render-common.ts';
 import { deflectionRules } from './render-counters.ts';
@@ -41,6 +41,26 @@ export function routingRules(plan: CheckedPlan): string[] {
     ...OPTIONS,
     ...deflectionRules('{ var(txn.location) -m found }', `{ var(txn.denied) -m found } || ${LACKS_LOGIN}`),
     ...stripRules(plan.routes),
+  ];
+}
+
+/** The same for a probe, which meets no restriction. It names its route, so its path cannot lead to another service. */
+export function probeRules(routes: readonly CheckedRoute[]): string[] {
+  return [
+    'set-src ipv4(127.0.0.1)',
+    'set-var(txn.client) src',
+    ...HOST,
+    'set-var(txn.route) req.hdr(skep-route),map(ids.map),map_beg(routes.map)',
+    'reject unless { var(txn.route) -m found }',
+    'del-header skep-route',
+    ...readFields('pool', 'response_ms', 'idle_ms'),
+    'set-var(txn.scheme) str(https)',
+    'set-var(txn.scheme) str(http) if { var(txn.site) -m sub ,off, }',
+    ...headerRules(false),
+    `set-header x-forwarded-port ${PROXY_HTTP_PORT}`,
+    `set-header x-forwarded-port ${PROXY_HTTPS_PORT} if { var(txn.scheme) -m str https }`,
+    ...OPTIONS,
+    ...stripRules(routes),
   ];
 }
 

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { MAINTENANCE_PAGE_BYTES_MAX } from '@skep/objects';
-import { Lab, mustRunCommand } from '@skep/testing';
+import { eventually, Lab, mustRunCommand } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ProxyHost } from './proxy-host.ts';
 
@@ -72,6 +72,37 @@ describe('a route in maintenance', () => {
     const paths = ['/open', '/own', '/.well-known/acme-challenge/t', '/.well-known/skep/health'];
     expect(await Promise.all(paths.map(bodyOf))).toEqual(['task', 'Soon', 't.key', 'OK\n']);
     expect(await node.ask({ do: 'metrics' })).toMatch(/route="shop.test\/own".*code="5xx".*} 0\n/);
+  });
+
+  it("lets a release's probe pass every restriction to its own route, and counts nothing of it", async () => {
+    const seen = [];
+    const server = createServer(({ url, headers }, response) => {
+      seen.push({ url, ...headers });
+      response.writeHead(url === '/broken' ? 500 : 200).end();
+    });
+    const own = [{ id: 'probed', address: '127.0.0.1', port: await node.listen(server), weight: 1 }];
+    const closed = { allowedAddresses: ['10.0.0.1'], basicAuth: { source: 'users', name: 'users' } };
+    const routes = [{ path: '/app', stripPrefix: true }, { host: '*.plain.test', tls: 'off' }].map((options) => ({
+      ...route(ON, { ...closed, ...options }),
+      ...{ serviceName: 'probed', backends: own },
+    }));
+    await serve([route(), ...routes]);
+    const probe = (name, path) => node.ask({ do: 'probe', probes: [{ route: name, serviceName: 'probed', path }] });
+
+    expect(await probe('shop.test/app', '/app/broken')).toEqual([500]);
+    expect(await probe('*.plain.test', '/?a=1')).toEqual([200]);
+    expect(await probe('shop.test', '/')).toEqual([0]);
+    expect(seen).toMatchObject([
+      { url: '/broken', host: 'shop.test', 'x-forwarded-proto': 'https', 'x-forwarded-for': '127.0.0.1' },
+      { url: '/?a=1', host: 'skep-probe.plain.test', 'x-forwarded-proto': 'http', 'x-forwarded-port': '80' },
+    ]);
+    expect(await statusOf(`${SHOP}/app`, { headers: { 'user-agent': 'skep-probe' } })).toBe(403);
+    const counted = (await node.ask({ do: 'metrics' })).match(/service="probed".*} [1-9].*/g);
+    expect(counted).toEqual([expect.stringMatching(/code="4xx".*} 1$/)]);
+    await eventually(async () => {
+      const samples = (await node.ask({ do: 'traffic' })).filter(({ serviceName }) => serviceName === 'probed');
+      expect(samples).toMatchObject([{ requestCount: 1, clientErrorCount: 1, failures: [] }]);
+    });
   });
 
   it("serves allowed clients within the route's restrictions, and believes only a trusted proxy", async () => {

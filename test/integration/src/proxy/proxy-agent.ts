@@ -11,6 +11,7 @@ export type Plan = Parameters<ReturnType<typeof createNodeProxy>['apply']>[0];
 export type AgentRequest =
   | { readonly do: 'apply'; readonly plan: Plan }
   | { readonly do: 'draining' | 'problem' | 'metrics' | 'traffic' }
+  | { readonly do: 'probe'; readonly probes: Parameters<ReturnType<typeof createNodeProxy>['probe']>[0] }
   | { readonly do: 'listen'; readonly host: string; readonly port: number }
   | { readonly do: 'connect'; readonly host: string; readonly port: number; readonly from?: string | undefined };
 
@@ -39,6 +40,8 @@ async function answer(request: AgentRequest): Promise<{ value?: unknown; handle?
       return { value: proxy.problem };
     case 'draining':
       return { value: [...(await proxy.drainingBackends())] };
+    case 'probe':
+      return { value: await proxy.probe(request.probes) };
     case 'metrics':
       return { value: await registry.metrics() };
     case 'traffic':

@@ -234,7 +234,7 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
       items: {
         fields: {
           ...open('host', 'path', 'port', 'tls', 'protocol', 'stripPrefix', 'redirectTo', 'allowedAddresses'),
-          ...open('stickyCookie', 'responseTimeoutMs', 'idleTimeoutMs', 'exact', 'hsts', 'backendTls'),
+          ...open('stickyCookie', 'responseTimeoutMs', 'idleTimeoutMs', 'exact', 'hsts', 'backendTls', 'checkPath'),
           certificate: { fields: open('source', 'name') },
           key: { fields: open('source', 'name') },
           basicAuth: { fields: open('source', 'name') },

@@ -105,6 +105,7 @@ function checkDashboardRoute(list: ProblemList, route: Route): void {
   list.check(route.exact !== true, 'dashboard.exact', 'true', 'no exact path, because the dashboard has many paths');
   list.check(tlsOf(route) !== 'off', 'dashboard.tls', 'off', 'TLS, because the page sends its session token');
   list.check(redirectTo === undefined, 'dashboard.redirectTo', redirectTo, 'no redirect');
+  list.check(!route.checkPath, 'dashboard.checkPath', route.checkPath, 'no check, because it has no releases');
   list.check(protocol === 'http', 'dashboard.protocol', protocol, 'http');
 }
 
@@ -126,11 +127,20 @@ function checkRoute(list: ProblemList, at: string, route: Route): void {
     const expected = 'a cookie name of at most 64 letters, digits, _ and -';
     list.check(/^[\w-]{1,64}$/.test(stickyCookie), `${at}.stickyCookie`, stickyCookie, expected);
   }
+  if (route.checkPath !== undefined) checkProbedPath(list, `${at}.checkPath`, route, route.checkPath);
   for (const key of ['responseTimeoutMs', 'idleTimeoutMs'] as const) {
     const given = route[key];
     const isInRange = given === undefined || (Number.isInteger(given) && given >= 1_000 && given <= 7 * DAY_MS);
     list.check(isInRange, `${at}.${key}`, `${given}ms`, 'a duration from 1 second to 7 days');
   }
+}
+
+function checkProbedPath(list: ProblemList, at: string, { path, stripPrefix, redirectTo }: Route, given: string): void {
+  const isPath = given.length <= PATH_LENGTH_MAX && /^\/[\w./~%?=&:+-]*$/.test(given);
+  list.check(isPath, at, given, 'a path such as /health, of letters, digits and ._~-/%?=&:+');
+  const hasPrefix = !stripPrefix || `${given.split('?')[0]}/`.startsWith(`${path}/`);
+  list.check(hasPrefix, at, given, `a path that starts with ${path}, which the route strips`);
+  list.check(redirectTo === undefined, at, given, 'no check, because a redirect reaches no service');
 }
 
 function checkTls(list: ProblemList, at: string, route: Route): void {

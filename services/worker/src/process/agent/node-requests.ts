@@ -10,6 +10,7 @@ import type {
 import { TASK_ID_LABEL } from '@skep/objects';
 import type { ContainerEngine } from '@skep/ports';
 import type { NodeRequestSink } from '../../cluster/session/session-ports.ts';
+import type { NodeProxy } from '../../proxy/proxy-plan.ts';
 import type { VolumeMounts } from '../../volumes/cluster-volumes/volume-mounts.ts';
 
 export interface NodeRequestHandlerDependencies {
@@ -22,6 +23,7 @@ export interface NodeRequestHandlerDependencies {
   readonly findImage: (request: FindImage, signal: AbortSignal) => Promise<ResolveImageResponse>;
   readonly openTunnel: (request: OpenTunnel, signal: AbortSignal) => Promise<void>;
   readonly volumes: Pick<VolumeMounts, 'execute'>;
+  readonly proxy: Pick<NodeProxy, 'probe'>;
 }
 
 /** Handles the leader's requests to this node, other than assignments. */
@@ -59,6 +61,8 @@ export class NodeRequestHandler implements NodeRequestSink {
         return { error: '' };
       case 'volume-order':
         return { error: '', volumeOrder: await this.parts.volumes.execute(inquiry, signal) };
+      case 'probe-routes':
+        return { error: '', routeStatuses: { items: await this.parts.proxy.probe(inquiry.probes) } };
     }
   }
 

@@ -45,6 +45,7 @@ export function machineDescriber(parts: {
         probesPorts: true,
         extendedOptions: true,
         maintenancePages: true,
+        probesRoutes: true,
       },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),

@@ -152,6 +152,7 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
       openTunnel: (request, within) =>
         tunnels.open({ ...request, managerAddress: dial(request.managerAddress) }, within),
       volumes,
+      proxy,
     }),
     containers: network.attached,
     describeMachine: async (within) => ({
