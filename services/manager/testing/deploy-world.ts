@@ -13,6 +13,7 @@ import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
 import { TrafficBoard } from '../src/monitoring/traffic/traffic-board.ts';
 import { TermTimeline } from '../src/state/reconcile/term-timeline.ts';
 import { createDecisions } from '../src/orchestration/controllers.ts';
+import { RouteChecks } from '../src/orchestration/revisions/route-checks.ts';
 import { planOf } from '../src/state/reconcile/keyed-controller.ts';
 import { aCall, controlFixture } from './control-fixture.ts';
 
@@ -49,11 +50,20 @@ export class DeployWorld {
   readonly fixture = controlFixture();
   readonly store = this.fixture.store;
   controllerClock: Clock = this.fixture.clock;
-  readonly timeline = new TermTimeline(this.fixture.clock);
+  readonly timeline = new TermTimeline(this.fixture);
   readonly traffic = new TrafficBoard({ ...this.fixture, timeline: this.timeline });
+  /** What the proxy answers to a probe. */
+  statusOf = (_probe): number => 200;
+  readonly routeChecks = new RouteChecks({
+    store: this.store,
+    answers: this.traffic,
+    ask: async (_, { probes }) => ({ routeStatuses: { items: probes.map(this.statusOf) } }),
+  });
   readonly dependencies = {
     ...this.fixture.dependencies,
     answers: () => this.traffic,
+    timeline: () => this.timeline,
+    routeChecks: () => this.routeChecks,
     random: { ...this.fixture.dependencies.random, objectId: () => this.newId() },
   };
   readonly control: Control;
@@ -123,7 +133,7 @@ export class DeployWorld {
     const { view } = this.store;
     const nowMs = this.controllerClock.wallTimeMs();
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const decision of createDecisions(() => this.newId(), this.traffic)) {
+    for (const decision of createDecisions(() => this.newId(), { timeline: this.timeline, answers: this.traffic })) {
       const keys = decision.allKeys(view);
       const found = decision.initialSync === undefined ? [] : atOnce(decision.initialSync(view));
       for (const key of new Set([...keys, ...found])) {

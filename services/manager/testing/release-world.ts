@@ -17,7 +17,8 @@ export class ReleaseWorld extends DeployWorld {
       ...this.fixture,
       clock: this.controllerClock,
       logger: this.logger,
-      answers: this.traffic,
+      timeline: this.timeline,
+      routeChecks: this.routeChecks,
       control: this.api.Control,
       prepareImages: () => this.prepareImages(),
     });

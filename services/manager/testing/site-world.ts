@@ -4,6 +4,8 @@ import { StackWorld } from './stack-world.ts';
 /** A stack whose service "front" gets ten requests a second. They fail on the tasks of an image tagged "500…". */
 export class Site extends StackWorld {
   sequence = 0;
+  hasVisitors = true;
+  statusOf = () => (this.failedShare() === 1 ? 500 : 200);
   failedShare = () => {
     const services = Map.groupBy(this.tasks, ({ serviceId }) => serviceId).values();
     const isBroken = ({ spec }) => spec.container.image.includes(':500');
@@ -14,8 +16,15 @@ export class Site extends StackWorld {
     const site = new this();
     const object = { ...site.store.view.cluster(), proxy: { enabled: true, constraints: [] } };
     site.store.seed({ action: 'update', kind: 'cluster', object });
+    site.describeProxy({ probesRoutes: true });
     await site.release(file, options);
     return site;
+  }
+
+  describeProxy(abilities) {
+    const node = this.store.view.get('node', anId('wa'));
+    const description = { ...node.description, proxy: { problem: '', serving: true, ...abilities } };
+    this.store.seed({ action: 'update', kind: 'node', object: { ...node, description } });
   }
 
   get tasks() {
@@ -41,7 +50,7 @@ export class Site extends StackWorld {
   async run(forMs) {
     await super.run(forMs);
     const front = this.tasks.find(({ serviceName }) => serviceName === 'shop_front');
-    if (front === undefined) return;
+    if (front === undefined || !this.hasVisitors) return;
     const { nowMs } = this.fixture.clock;
     const count = Math.round(10 * this.failedShare());
     if (count < 10) this.workedAtMs = nowMs;

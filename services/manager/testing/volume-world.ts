@@ -113,7 +113,7 @@ export class VolumeWorld {
   worksWith = (_data: string | undefined, _node: string): boolean => true;
   private readonly runners: readonly OperationRunner[];
   private readonly random = new SimRandom(1);
-  private readonly timeline = new TermTimeline(this.clock);
+  private readonly timeline = new TermTimeline({ clock: this.clock });
   private readonly leaders: Promise<void>[] = [];
   private readonly ended = new AbortController();
   private leading = new AbortController();

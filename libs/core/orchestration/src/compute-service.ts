@@ -20,8 +20,14 @@ import {
 } from './node-loss/unknown-outcome.ts';
 import { computeInterruptions } from './node-loss/interrupted-run.ts';
 import { stepUpdate } from './updates/update.ts';
-import { Moment } from './time-repair/timeline.ts';
+import { Moment, type Timeline } from './time-repair/timeline.ts';
 import type { AnswerSource } from './verdicts/observed-answers.ts';
+
+/** What only the leader knows. Without `answers`, an update is judged by its tasks alone. */
+export interface LeaderKnowledge {
+  readonly timeline?: Timeline | undefined;
+  readonly answers?: AnswerSource | undefined;
+}
 
 /**
  * Computes which tasks of a service to create, start, stop and delete now. If the service was removed, its tasks are
@@ -31,16 +37,16 @@ import type { AnswerSource } from './verdicts/observed-answers.ts';
  * harmless. Every change has version preconditions on the objects that it depends on, so a stale plan is rejected and
  * computed again.
  *
- * `newId` must return IDs that no object has ever had. Without `answers`, an update is judged by its tasks alone.
+ * `newId` must return IDs that no object has ever had.
  */
 export function computeService(
   view: StoreView,
   serviceId: string,
   now: number,
   newId: () => string,
-  answers?: AnswerSource,
+  leader: LeaderKnowledge = {},
 ): ServicePlan {
-  return atOnce(computeServiceInSteps(view, serviceId, now, newId, answers));
+  return atOnce(computeServiceInSteps(view, serviceId, now, newId, leader));
 }
 
 /**
@@ -52,10 +58,10 @@ export function* computeServiceInSteps(
   serviceId: string,
   now: number,
   newId: () => string,
-  answers?: AnswerSource,
+  leader: LeaderKnowledge = {},
 ): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
-  const moment = new Moment(now, answers?.timeline);
+  const moment = new Moment(now, leader.timeline);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, moment);
   const { timeline } = moment;
   const dependencyHold =
@@ -65,7 +71,7 @@ export function* computeServiceInSteps(
     ? new PlanBuilder().build()
     : (computeUnknownOutcomes(context) ??
       computeInterruptions(context) ??
-      (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context, answers)));
+      (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context, leader.answers)));
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };

@@ -3,7 +3,7 @@ export type { AutoscaleMemory } from './autoscaling/cooldown.ts';
 export type { QueryAnswer } from './autoscaling/measure.ts';
 export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
-export { computeServiceInSteps } from './compute-service.ts';
+export { computeServiceInSteps, type LeaderKnowledge } from './compute-service.ts';
 export { withImageRecord, withRolledBackImages } from './updates/rolled-back-images.ts';
 export { downtimeWarning } from './updates/downtime.ts';
 export { whyNotEvacuated } from './node-loss/evacuation.ts';
@@ -65,7 +65,7 @@ export {
 export {
   isPausedByWait,
   withRerun,
-  withResumedBackend,
+  withResumedFailure,
   withResumedRollback,
   withResumedWait,
   withRetry,
@@ -99,11 +99,11 @@ export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold } from './dependencies/dependency.ts';
 export { mayReach, servicesHeldByPin } from './dependencies/restore-hold.ts';
-export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
-export { chainsOf } from './verdicts/backends.ts';
+export { ANSWERS_HOLD_MS_MAX } from './verdicts/judge-answers.ts';
+export { chainsOf, keepsData } from './verdicts/backends.ts';
 export { listBaselines } from './verdicts/baselines.ts';
-export { judgeFix } from './verdicts/judge-fix.ts';
+export { describeErrors, findRouteErrors, hasAnswered, listProbes, type ProbeResult } from './verdicts/judge-routes.ts';
 export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
-export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
+export { type AnswerCounts, mostlyFail, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';

@@ -157,7 +157,7 @@ export class ServiceWorld {
       const serviceIds = new Set(this.store.list('task').map((task) => task.serviceId));
       for (const { id } of this.store.list('service')) serviceIds.add(id);
       for (const id of [...serviceIds].sort(compareText)) {
-        applied += this.carryOut(computeService(this.store, id, this.now, this.newId, this.answers));
+        applied += this.carryOut(computeService(this.store, id, this.now, this.newId, { answers: this.answers }));
       }
       applied += this.carryOut(computeOrphans(this.store, this.now));
       if (applied === 0) return;

@@ -1,12 +1,12 @@
 import type { NodeDescription, Task, TaskSpec } from '@skep/contracts';
 import {
-  type AnswerSource,
   computeHostDataRecords,
   computeOrphansInSteps,
   computeServiceInSteps,
   findLostOwners,
   hasUnknownOutcome,
   isStepOfFirstStart,
+  type LeaderKnowledge,
   servicesHeldByPin,
   servicesLosingVolume,
   servicesOfPin,
@@ -26,9 +26,8 @@ import type { LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
 import { SchedulerDecision } from './scheduler.ts';
 import { dependencyRestarter } from './dependency-restarts.ts';
 
-export interface ControllerDependencies extends LoopDependencies {
+export interface ControllerDependencies extends LoopDependencies, LeaderKnowledge {
   readonly random: Random;
-  readonly answers?: AnswerSource;
 }
 
 /** The one key of decisions that read all objects. */
@@ -38,9 +37,9 @@ const MANAGER_ROLES_PERIOD_MS = 500;
 
 /** The leader's loops for services, in the order in which a new one passes through them, and for the cluster. */
 export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
-  const { store, random, answers } = dependencies;
+  const { store, random } = dependencies;
   const decisions = [
-    ...createDecisions(() => random.objectId(), answers),
+    ...createDecisions(() => random.objectId(), dependencies),
     managerRoles(store),
     featureLevel(store),
     encryptionStage(),
@@ -50,14 +49,14 @@ export function createControllers(dependencies: ControllerDependencies): readonl
 
 /**
  * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be created again for
- * each store: some remember what they have seen of it. Only the real store has `answers`.
+ * each store: some remember what they have seen of it. Only the real store has a `leader`.
  */
-export function createDecisions(newId: () => string, answers?: AnswerSource): readonly KeyedDecision[] {
+export function createDecisions(newId: () => string, leader: LeaderKnowledge = {}): readonly KeyedDecision[] {
   return [
     volumePinner(),
-    dependencyRestarter(answers?.timeline),
-    orchestrator(newId, answers),
-    orphanReaper(answers),
+    dependencyRestarter(leader.timeline),
+    orchestrator(newId, leader),
+    orphanReaper(leader),
     new SchedulerDecision(),
   ];
 }
@@ -75,7 +74,7 @@ function wholeView(
   };
 }
 
-function orchestrator(newId: () => string, answers: AnswerSource | undefined): KeyedDecision {
+function orchestrator(newId: () => string, leader: LeaderKnowledge): KeyedDecision {
   const dependents = new Dependents();
   const globals = new GlobalServices();
   return {
@@ -93,7 +92,7 @@ function orchestrator(newId: () => string, answers: AnswerSource | undefined): K
       globals.fill(view);
       return view.list('service').map((service) => service.id);
     },
-    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId, answers),
+    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId, leader),
   };
 }
 
@@ -158,7 +157,7 @@ function mayHaveData({ container }: TaskSpec): boolean {
 }
 
 /** By service and node: reading all tasks for each node that registers would keep a new leader busy. */
-function orphanReaper(answers: AnswerSource | undefined): KeyedDecision {
+function orphanReaper({ timeline }: LeaderKnowledge): KeyedDecision {
   return {
     name: 'orphan-keeper',
     keysOf: (event, view) => {
@@ -167,7 +166,7 @@ function orphanReaper(answers: AnswerSource | undefined): KeyedDecision {
     },
     allKeys: () => [],
     initialSync: findLostOwners,
-    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId], answers?.timeline),
+    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId], timeline),
   };
 }
 

@@ -55,6 +55,7 @@ import type { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
 import { ArtifactRestorer } from '../volumes/backups/artifacts/artifact-restorer.ts';
 import type { RepositoryUpkeep } from '../volumes/backups/repository-upkeep.ts';
 import { OperationProgress } from '../volumes/local-volumes/operation-progress.ts';
+import type { TermTimeline } from '../state/reconcile/term-timeline.ts';
 import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { createHealthHandlers } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
@@ -83,6 +84,7 @@ export class ApiWiring {
   readonly volumeProgress = new OperationProgress();
   readonly ports: Readonly<Record<'dockerApi' | 'dashboard', TlsPort>>;
   readonly leading = {
+    timeline: new WhileLeading<TermTimeline>(),
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<LogBroker>(),
     trafficMonitor: new WhileLeading<TrafficMonitor>(),
@@ -154,6 +156,8 @@ export class ApiWiring {
       trafficHandlers: this.trafficHandlers(),
       withAnswersWarnings: (states) => this.leading.trafficMonitor.current()?.withAnswersWarnings(states) ?? states,
       answers: () => this.leading.trafficMonitor.current()?.answers,
+      routeChecks: () => this.leading.trafficMonitor.current()?.routeChecks,
+      timeline: this.leading.timeline.current,
       watchUsage: (...call) => this.watchUsage(...call),
       repositoryUpkeep: this.leading.repositoryUpkeep.current,
       dialNode: tunnels.dialNode,

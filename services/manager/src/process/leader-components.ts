@@ -25,6 +25,7 @@ import { TermTimeline } from '../state/reconcile/term-timeline.ts';
 import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
+import { RouteChecks } from '../orchestration/revisions/route-checks.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
 import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
@@ -61,14 +62,16 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const dependencies = { store, clock, random, logger, failures };
   const steady = { ...dependencies, clock: clock.steady };
   const usages = new UsageBoard(dependencies);
-  const timeline = new TermTimeline(clock);
+  const timeline = new TermTimeline(dependencies);
   const traffic = new TrafficBoard({ ...dependencies, timeline });
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
+  const ask: Dispatcher['ask'] = async (...question) => dispatcher.ask(...question);
+  const routeChecks = new RouteChecks({ store, answers: traffic, ask });
   const volumeData = { ...steady, timeline, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
-    timeline.follower(store),
+    leading.timeline.hold(timeline),
     failures,
-    ...createControllers({ ...steady, answers: traffic }),
+    ...createControllers({ ...steady, timeline, answers: traffic }),
     new KeyedController({ ...steady, decision: auditReaper() }),
     new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic) }),
     new TimeRepairer(steady),
@@ -76,8 +79,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),
     new Autoscaler({ ...steady, usages, query: queryPrometheus, observer }),
     leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: wiring.nodeId })),
-    leading.trafficMonitor.hold(new TrafficMonitor({ store, clock, traffic })),
-    new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),
+    leading.trafficMonitor.hold(new TrafficMonitor({ store, clock, traffic, routeChecks })),
+    new VolumeController({ ...dependencies, ask, observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
     ...createMoveComponents(volumeData),
     ...createBackupComponents({ ...volumeData, captureState: () => store.captureState() }, (upkeep) =>
@@ -85,7 +88,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     ),
     new RevisionController({
       ...steady,
-      answers: traffic,
+      timeline,
+      routeChecks,
       control: wiring.api.Control,
       prepareImages: (steps, signal) =>
         prepareRestoredImages({ pool, images: wiring.images }, store.view, steps, signal),

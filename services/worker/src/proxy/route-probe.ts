@@ -26,7 +26,11 @@ export async function requestRoute(runDirectory: string, route: CheckedRoute, pa
   const request = get({
     socketPath: `${runDirectory}/${PROBE_SOCKET}`,
     path,
-    headers: { host: route.host.replace('*', 'skep-probe'), 'user-agent': 'skep-probe', 'skep-route': routeIdOf(route) },
+    headers: {
+      host: route.host.replace('*', 'skep-probe'),
+      'user-agent': 'skep-probe',
+      'skep-route': routeIdOf(route),
+    },
     agent: false,
     maxHeaderSize: 64 * 1024,
     signal: timeoutSignal(REQUEST_TIMEOUT_MS),

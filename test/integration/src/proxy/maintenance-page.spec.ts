@@ -82,7 +82,10 @@ describe('a route in maintenance', () => {
     });
     const own = [{ id: 'probed', address: '127.0.0.1', port: await node.listen(server), weight: 1 }];
     const closed = { allowedAddresses: ['10.0.0.1'], basicAuth: { source: 'users', name: 'users' } };
-    const routes = [{ path: '/app', stripPrefix: true }, { host: '*.plain.test', tls: 'off' }].map((options) => ({
+    const routes = [
+      { path: '/app', stripPrefix: true },
+      { host: '*.plain.test', tls: 'off' },
+    ].map((options) => ({
       ...route(ON, { ...closed, ...options }),
       ...{ serviceName: 'probed', backends: own },
     }));
@@ -99,10 +102,9 @@ describe('a route in maintenance', () => {
     expect(await statusOf(`${SHOP}/app`, { headers: { 'user-agent': 'skep-probe' } })).toBe(403);
     const counted = (await node.ask({ do: 'metrics' })).match(/service="probed".*} [1-9].*/g);
     expect(counted).toEqual([expect.stringMatching(/code="4xx".*} 1$/)]);
-    await eventually(async () => {
-      const samples = (await node.ask({ do: 'traffic' })).filter(({ serviceName }) => serviceName === 'probed');
-      expect(samples).toMatchObject([{ requestCount: 1, clientErrorCount: 1, failures: [] }]);
-    });
+    const reported = async () => (await node.ask({ do: 'traffic' })).filter((one) => one.serviceName === 'probed');
+    await eventually(async () => (await reported()).length > 0, { timeoutMs: 10_000, what: 'a report' });
+    expect(await reported()).toMatchObject([{ requestCount: 1, clientErrorCount: 1, failures: [] }]);
   });
 
   it("serves allowed clients within the route's restrictions, and believes only a trusted proxy", async () => {

@@ -158,17 +158,17 @@ describe('a route', () => {
     await swarmctl('stack', 'rm', 'blog');
   });
 
-  it('rolls back a release that passes its health check and answers 500, within 30 s', async () => {
+  it('rolls back a release that passes its health check and answers 500, with visitors or without', async () => {
     const { client } = fixture.cluster;
     const file = `${client.directory}/till.json`;
-    const deploy = (status) => {
+    const deploy = (status, options = '', ...flags) => {
       const page = `printf '#!/bin/sh\\necho HTTP/1.0 ${status}; echo\\n' > /www/cgi-bin/pay`;
       const web = {
         image: 'skep/web:1',
         command: ['sh', '-c', `${page}; chmod +x /www/cgi-bin/pay; exec /bin/web`],
         healthcheck: { test: 'wget -qO- http://127.0.0.1/health', interval: '1s' },
         deploy: { rollback_config: { monitor: '200ms' } },
-        'x-routes': ['till.test:80,tls=off'],
+        'x-routes': [`till.test:80,tls=off${options}`],
       };
       writeFileSync(file, JSON.stringify({ services: { web } }));
       return fixture.cluster.swarmctl([
@@ -176,6 +176,7 @@ describe('a route', () => {
         'deploy',
         '--no-resolve-image',
         '--rollback-on-failure',
+        ...flags,
         '-c',
         file,
         'till',
@@ -205,6 +206,14 @@ describe('a route', () => {
     expect(await json('route', 'errors', 'till.test')).toContainEqual(
       expect.objectContaining({ path: '/cgi-bin/pay', status: 500, taskId: bad.id, revision: 2 }),
     );
+
+    // Without visitors, the route's check finds the same fault.
+    const checked = ',check=/cgi-bin/pay,allow=192.0.2.1';
+    expect(await deploy('200 OK', checked)).toMatchObject({ code: 0 });
+    expect(await deploy('500 Quiet', checked, '--timeout', '10s')).toMatchObject({
+      code: 3,
+      stderr: expect.stringMatching(/the deploy waits[^]*till.test of till_web keeps answering 500[^]*was rolled back/),
+    });
     await swarmctl('stack', 'rm', '--detach', 'till');
   });
 

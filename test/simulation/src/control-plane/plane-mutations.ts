@@ -1,5 +1,5 @@
 import type { VolumePin } from '@skep/contracts';
-import { OperationRun, RevisionHistory, SnapshotWriter } from '@skep/manager/leadership';
+import { OperationRun, ReleaseJudge, SnapshotWriter } from '@skep/manager/leadership';
 import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
@@ -162,11 +162,11 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
     foundBy: { checker: 'releases', seed: 1, text: /has succeeded, although/ },
     scenario: 'stacks',
     install: () =>
-      replaceMethod(RevisionHistory.prototype, 'judge', (judge) => {
-        return function spoiled(this: RevisionHistory, timeoutMs) {
-          const { view } = this as unknown as { readonly view: StoreView };
+      replaceMethod(ReleaseJudge.prototype, 'judge', (judge) => {
+        return function spoiled(this: ReleaseJudge, timeoutMs) {
+          const { view, services } = this.history;
           const verdict = judge.call(this, timeoutMs);
-          const blamed = this.services.filter(({ spec }) => verdict.error.includes(`${spec.annotations.name} `));
+          const blamed = services.filter(({ spec }) => verdict.error.includes(`${spec.annotations.name} `));
           if (verdict.verdict !== 'failed' || blamed.some(({ spec }) => spec.mode.kind !== 'global')) return verdict;
           const isSpent = blamed.every(({ id }) =>
             view.tasksOfService(id).every(({ status }) => isTerminal(status.state)),
@@ -180,8 +180,8 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
     foundBy: { checker: 'releases', seed: 6, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
-      replaceMethod(RevisionHistory.prototype, 'conclude', (conclude) => {
-        return function spoiled(this: RevisionHistory, verdict) {
+      replaceMethod(ReleaseJudge.prototype, 'conclude', (conclude) => {
+        return function spoiled(this: ReleaseJudge, verdict) {
           conclude.call(this, verdict.verdict === 'superseded' ? { ...verdict, verdict: 'failed' } : verdict);
         };
       }),

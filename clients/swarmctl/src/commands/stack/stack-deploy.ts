@@ -76,8 +76,8 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
     .option(
       '--rollback-on-failure',
-      'Roll the stack back if the deploy fails, also if this command has ended; ' +
-        'not for 5xx errors that began earlier or come from a backend with data',
+      'Roll back the services that the deploy changed if it fails, also if this command has ended; ' +
+        'not for 5xx answers that began earlier',
     );
   addProgressFlags(command);
   addImageFlags(command);

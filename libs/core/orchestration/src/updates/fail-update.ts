@@ -4,7 +4,7 @@ import type { Service, UpdateStatus } from '@skep/contracts';
 import { resolveUpdateConfig } from '@skep/objects';
 import { ChangeDraft } from '../plan.ts';
 import type { ServiceContext } from '../task-condition.ts';
-import { mayBeDatabase } from '../verdicts/backends.ts';
+import { keepsData } from '../verdicts/backends.ts';
 import type { FailedAnswers } from '../verdicts/judge-answers.ts';
 import { computePolicyHandover } from './policy-handover.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
@@ -32,20 +32,20 @@ export function failUpdate(
 
 /**
  * Fails the culprits' updates, or else this one. With culprits, this one is rolled back too if it asks for that, but
- * never paused: the pause would outlast their fix, and fail that deploy. A database's failure rolls nothing back.
+ * never paused: the pause would outlast their fix, and fail that deploy. A store's failure rolls nothing back.
  */
 export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdict: FailedAnswers): ChangeDraft {
   const { culprits, reason, paths } = verdict;
   const failedPaths = { items: paths };
-  const isDatabase = (service: Service): boolean => mayBeDatabase(context.view, service, context.now);
+  const isStore = (service: Service): boolean => keepsData(context.view, service);
   const failureOf = (service: Service, isUndone: boolean): UpdateFailure =>
-    isDatabase(service)
+    isStore(service)
       ? { service, failedPaths, rollsBack: false, failureReason: `${reason}; ${NO_ROLLBACK}` }
       : { service, failedPaths, rollsBack: isUndone, failureReason: reason };
   const failures = culprits.map((one) =>
     failureOf(one, resolveUpdateConfig(one.spec.update).failureAction === 'rollback'),
   );
-  const followsCulprits = rollsBack && ![context.service, ...culprits].some(isDatabase);
+  const followsCulprits = rollsBack && ![context.service, ...culprits].some(isStore);
   if (followsCulprits || culprits.length === 0) failures.push(failureOf(context.service, rollsBack));
   return failAll(context, failures);
 }

@@ -1,10 +1,9 @@
-import type { Service, ServiceSpec } from '@skep/contracts';
-import { sameApartFromPlacement } from '@skep/objects';
+import type { Service, ServiceSpec, Task } from '@skep/contracts';
+import { isTerminal, sameApartFromPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasFailed } from '../dependencies/completion.ts';
 import { hasHoldCode } from '../hold.ts';
-import { isUp } from '../task-condition.ts';
-import { isFront } from '../verdicts/backends.ts';
+import { isOrderedToStop } from '../task-condition.ts';
 import { withSpec } from './service-versions.ts';
 import { steerUpdate } from './steering.ts';
 
@@ -34,14 +33,15 @@ export function isPausedByWait({ updateStatus: status }: Service): boolean {
 }
 
 /**
- * Resumes a backend's update that its front's errors have paused, unless that would replace a task that still serves.
- * The fix may be a change to a dependent, which the pause would hold back.
+ * Resumes an update that a failure has paused, if it has no old task left to replace. The service is then judged by its
+ * present state: it may have recovered, or its fix may be a change to a dependent, which the pause would hold back.
  */
-export function withResumedBackend(view: StoreView, service: Service, now: number): Service {
-  const { id, specVersion, updateStatus: status } = service;
-  if (status?.state !== 'paused' || status.failedPaths === undefined || isFront(service)) return service;
-  const hasOldTasks = view.tasksOfService(id).some((task) => task.specVersion !== specVersion && isUp(view, task));
-  return hasOldTasks ? service : resumed(service, now);
+export function withResumedFailure(view: StoreView, service: Service, now: number): Service {
+  const { id, specVersion, updateStatus } = service;
+  if (updateStatus?.failureReason === undefined || hasFailed(view, service)) return service;
+  const isOld = (task: Task): boolean =>
+    task.specVersion !== specVersion && !isOrderedToStop(task) && !isTerminal(task.status.state);
+  return view.tasksOfService(id).some(isOld) ? service : resumed(service, now);
 }
 
 /** Tries a rollback again that has failed. */

@@ -17,7 +17,7 @@ export interface Baseline {
 }
 
 /** The answers that unfinished updates may still be compared with. */
-export function listBaselines(view: StoreView, nowMs: number): readonly Baseline[] {
+export function listBaselines(view: StoreView): readonly Baseline[] {
   const baselinesOf = (service: Service, chain: Chain): readonly Baseline[] => {
     const changed = [service, ...concurrentWith(service, chain)];
     if (changed.every(({ id }) => id === chain.front.id)) return [];
@@ -27,7 +27,7 @@ export function listBaselines(view: StoreView, nowMs: number): readonly Baseline
   return view
     .list('service')
     .filter(({ updateStatus }) => isOpen(updateStatus))
-    .flatMap((service) => chainsOf(view, service, nowMs).flatMap((chain) => baselinesOf(service, chain)));
+    .flatMap((service) => chainsOf(view, service).flatMap((chain) => baselinesOf(service, chain)));
 }
 
 /** The chain's other services that have been updating at some time since this one began to. */

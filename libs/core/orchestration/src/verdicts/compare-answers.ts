@@ -91,6 +91,11 @@ export function sumOf(samples: readonly AnswerCounts[]): AnswerCounts {
   };
 }
 
+/** What "mostly 5xx" means, wherever no old version serves as a measure. */
+export function mostlyFail({ count, failedCount }: AnswerCounts): boolean {
+  return failedCount > count / 2;
+}
+
 function shareOf({ count, failedCount }: AnswerCounts): number {
   return count === 0 ? 0 : failedCount / count;
 }

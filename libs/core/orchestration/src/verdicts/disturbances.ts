@@ -8,6 +8,7 @@ import { isAwaitedToComplete } from '../dependencies/migrations.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isOrderedToStop, isRunning } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
+import { keepsData } from './backends.ts';
 import { changedAtMs, latest } from './census.ts';
 
 /** How long a task that has just started may answer with errors, or cause them. */
@@ -36,7 +37,7 @@ export function disturbedUntilMs(
   const operations = pins.flatMap(({ operation, history }) => [operation ?? [], history?.items ?? []].flat());
   const nodes = tasks.flatMap(({ status, nodeId }) => (status.state === 'running' && view.get('node', nodeId)) || []);
   return Math.max(
-    latest(others, (other) => absentUntilMs(view, other, hasOwnData(other, service), horizons)),
+    latest(others, (other) => absentUntilMs(view, other, horizons)),
     latest(operations, (operation) => heldUntilMs(operation, survivedMs)),
     latest(nodes, ({ status: { state, sinceAtMs = 0 } }) =>
       state !== 'ready' && sinceAtMs >= survivedMs ? Infinity : sinceAtMs + WARM_UP_MS,
@@ -44,7 +45,7 @@ export function disturbedUntilMs(
   );
 }
 
-export function neighboursOf(view: StoreView, { id, spec }: Service): readonly Service[] {
+function neighboursOf(view: StoreView, { id, spec }: Service): readonly Service[] {
   const networks = new Set(spec.task.networks.map(({ target }) => target));
   const declared = new Set(resolveDependencies(spec).map(({ service }) => service));
   const isNear = ({ spec: { annotations, task } }: Service): boolean =>
@@ -52,18 +53,11 @@ export function neighboursOf(view: StoreView, { id, spec }: Service): readonly S
   return view.list('service').filter((one) => one.id !== id && isNear(one) && !one.spec.schedule && !isOneOff(one));
 }
 
-/** A background worker that shares the service's uploads is no database. */
-export function hasOwnData(other: Service, { spec }: Service): boolean {
-  const shared = new Set(spec.task.container.mounts.flatMap(({ source }) => source || []));
-  return other.spec.task.container.mounts.some(
-    (one) => one.type !== 'tmpfs' && !one.readOnly && !shared.has(one.source),
-  );
-}
-
-function absentUntilMs(view: StoreView, other: Service, hasData: boolean, { survivedMs, recentMs }: Horizons): number {
+function absentUntilMs(view: StoreView, other: Service, { survivedMs, recentMs }: Horizons): number {
   const tasks = view.tasksOfService(other.id);
   const lastChangeMs = latest(tasks, changedAtMs);
   if (hasCompleted(view, other)) return lastChangeMs + WARM_UP_MS;
+  const hasData = keepsData(view, other);
   const running = tasks.filter(isRunning).map(servingSinceMs);
   const isMigrating = isJob(other.spec.mode) || isAwaitedToComplete(view, other);
   // Any replica of a database may be its primary. Of another service, one is enough.

@@ -68,6 +68,11 @@ class Site extends ServiceWorld {
     return this.addService({ id: anId(name), spec: { annotations, task, ...rest } });
   }
 
+  pin(id, serviceId) {
+    const object = { id, meta: EMPTY_META, nodeId: this.running(serviceId)[0].nodeId };
+    this.apply([{ action: 'create', kind: 'pin', object }]);
+  }
+
   get status() {
     return this.service(this.web).updateStatus;
   }
@@ -252,6 +257,7 @@ describe('a release that answers 5xx', () => {
 
   it('fails once a database that the same deploy restarted has had time to recover', () => {
     const site = broken();
+    site.pin('data', site.db);
     site.updateService(site.db, withImage('db:2'));
     expect(site.release()).toBe('rollback-started');
     expect(site.now - site.running(site.db)[0].status.runningSinceMs).toBeGreaterThan(30_000);
@@ -362,7 +368,7 @@ describe("a release behind the user's own proxy", () => {
     withTask({ container: { ...spec.task.container, image: 'web:2', ...fields } })(spec);
   const stateOf = (site, id) => site.service(id).updateStatus.state;
 
-  it.each([{ nginx }, { nginx: {} }, { nginx, replicas: 2, order: 'start-first' }, { nginx, replicas: 5 }])(
+  it.each([{ nginx }, { nginx, replicas: 2, order: 'start-first' }, { nginx, replicas: 5 }])(
     'is rolled back each time that it answers 5xx, with %j',
     (options) => {
       const site = broken(options);
@@ -374,8 +380,10 @@ describe("a release behind the user's own proxy", () => {
   );
 
   it('is rolled back together with a worker of the same release', () => {
-    const site = broken({ nginx: {}, replicas: 2 });
+    const site = broken({ nginx, replicas: 2 });
     const worker = site.add('worker', 'odd', {}, { update: { failureAction: 'rollback', monitorMs: 60_000 } });
+    const services = ['web', 'worker'].map((service) => ({ service, condition: 'started' }));
+    site.updateService(site.front, (spec) => ({ ...spec, dependsOn: { services } }));
     site.pass(20);
     site.updateService(worker, withImage('worker:2'));
     expect(site.release()).toBe('rollback-started');
@@ -425,33 +433,20 @@ describe("a release behind the user's own proxy", () => {
   });
 
   it.each([
-    ['a database', {}, 'paused'],
-    ['an application with uploads', needing('db'), 'rollback-started'],
-  ])('of %s, with %j, is %s', (_, fields, state) => {
+    ['files', 'paused'],
+    ['other', 'rollback-started'],
+  ])('with the volume "files", if %s is pinned, is %s', (pinned, state) => {
     const mounts = [{ type: 'volume', source: 'files', target: '/files', readOnly: false }];
-    const change = (spec) => ({ ...withContainer({ mounts })(spec), ...fields });
-    expect(broken({ nginx }).release({ change })).toBe(state);
+    const site = broken({ nginx });
+    expect(site.release({ change: withContainer({ mounts }), onStart: () => site.pin(pinned, site.web) })).toBe(state);
   });
 
   it.each([
+    ['only shares a network with it', {}],
     ['depends on other services only', needing('db')],
     ['is of another stack', { ...nginx, annotations: { name: 'nginx', labels: { [STACK_LABEL]: 'edge' } } }],
   ])('is not judged if the proxy %s', (_, fields) => {
     expect(broken({ nginx: fields }).release()).toBe('completed');
-  });
-
-  it("is only paused if its image's own volume may hold a database", () => {
-    const onStart = (site) => {
-      const task = site.running(site.web).find(isNew);
-      const status = { ...task.status, container: { ...task.status.container, hasAnonymousVolumes: true } };
-      site.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
-    };
-    expect(broken({ nginx }).release({ onStart })).toBe('paused');
-  });
-
-  it('is not judged if it runs once, as a migration that nothing awaits does', () => {
-    const change = (spec) => withTask({ restart: { condition: 'none' } })(withImage('web:2')(spec));
-    expect(broken({ nginx: {} }).release({ change })).toBe('completed');
   });
 
   it('is not blamed for more errors than its canary can cause', () => {
@@ -470,13 +465,16 @@ describe("a release behind the user's own proxy", () => {
   });
 });
 
-it.each([{}, { nginx: {} }])('takes no longer over a good release, even with a brief warm-up, with %j', (options) => {
-  const site = new Site({ replicas: 2, noise: 0.02, ...options });
-  site.failing = (_, ageMs) => Number(ageMs < 3_000);
-  site.release();
-  const lastStartMs = Math.max(...site.running(site.web).map(({ status }) => status.runningSinceMs));
-  expect(site.status.completedAtMs).toBe(lastStartMs + 5_000);
-});
+it.each([{}, { nginx: needing('web') }])(
+  'takes no longer over a good release, even with a brief warm-up, with %j',
+  (options) => {
+    const site = new Site({ replicas: 2, noise: 0.02, ...options });
+    site.failing = (_, ageMs) => Number(ageMs < 3_000);
+    site.release();
+    const lastStartMs = Math.max(...site.running(site.web).map(({ status }) => status.runningSinceMs));
+    expect(site.status.completedAtMs).toBe(lastStartMs + 5_000);
+  },
+);
 
 // The full suite runs these at a low priority, beside the lab.
 describe.each([

@@ -37,7 +37,7 @@ export interface FailedAnswers extends Pick<Observation, 'culprits'> {
 
 /** How long errors must last after the warm-up. */
 const LASTING_MS = 5_000;
-export const UNCHECKED_START_MS = 120_000;
+const UNCHECKED_START_MS = 120_000;
 const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
@@ -64,7 +64,7 @@ function judgeConverted(
   source: AnswerSource,
   nowMs: number,
 ): AnswerVerdict | undefined {
-  const chains = isJudged(service) ? chainsOf(view, service, nowMs) : [];
+  const chains = isJudged(service) ? chainsOf(view, service) : [];
   const oldVersions = chains.length > 0 ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
   const judge = (observation: Observation | undefined): AnswerVerdict =>
@@ -127,7 +127,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
 }
 
-export function isJudged({ spec, history, updateStatus }: Service): boolean {
+function isJudged({ spec, history, updateStatus }: Service): boolean {
   if (updateStatus?.state === 'rollback-started' || history?.rolledBackTo !== undefined) return false;
   return spec.update?.failureAction !== 'continue' && spec.update?.maxErrorRatio !== 1;
 }

@@ -3,7 +3,7 @@ import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Timeline } from '../time-repair/timeline.ts';
 import { historyOf } from '../updates/service-versions.ts';
-import { mayBeDatabase } from './backends.ts';
+import { keepsData } from './backends.ts';
 import { judgeChanges } from './judge-service.ts';
 
 export interface ReleaseVerdict {
@@ -14,6 +14,8 @@ export interface ReleaseVerdict {
   readonly failedPaths?: FailedPaths | undefined;
   /** It has failed in a way that must not start a rollback. */
   readonly staysDeployed?: boolean;
+  /** Every service has its tasks, and at most a monitor period is left. */
+  readonly isSettled?: boolean;
 }
 
 export function toReleasedService(service: Service): ReleasedService {
@@ -52,7 +54,9 @@ export function judgeRelease(
     .flatMap((state) => present.filter(({ id }) => id === state.serviceId).map((service) => ({ state, service })));
   const [first] = ended;
   if (first === undefined) {
-    return { verdict: states.every(({ verdict }) => verdict === 'succeeded') ? 'succeeded' : 'progressing', error: '' };
+    const open = states.filter(({ verdict }) => verdict !== 'succeeded');
+    const isSettled = open.every(({ wait }) => wait?.cause === 'monitoring');
+    return { verdict: open.length === 0 ? 'succeeded' : 'progressing', error: '', isSettled };
   }
   const isOverruled = ended.some(
     ({ state, service: { updateStatus } }) =>
@@ -64,7 +68,7 @@ export function judgeRelease(
     error: ended.map(({ service, state }) => describeFailure(service, state)).join(' '),
     suspectTaskId: first.state.suspectTaskId,
     failedPaths: first.state.failedPaths,
-    staysDeployed: ended.some(({ state, service }) => state.failedPaths && mayBeDatabase(view, service, nowMs)),
+    staysDeployed: ended.some(({ state, service }) => state.failedPaths && keepsData(view, service)),
   };
 }
 

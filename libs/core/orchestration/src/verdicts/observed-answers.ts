@@ -10,7 +10,7 @@ import type { Timeline } from '../time-repair/timeline.ts';
 import type { Chain } from './backends.ts';
 import { concurrentWith, firstTaskAtMs, replacedCanariesOf } from './baselines.ts';
 import { changedAtMs, latest } from './census.ts';
-import { type AnswerSample, latestOf } from './compare-answers.ts';
+import { type AnswerSample, latestOf, mostlyFail } from './compare-answers.ts';
 import { disturbedUntilMs, type Horizons, RECOVERY_MS } from './disturbances.ts';
 import { type FailedPath, isNotReady } from './failure-shares.ts';
 import { isUpdating } from './find-wait.ts';
@@ -49,7 +49,7 @@ export interface Observation {
 /** How far a sample's time may be from that of its answers. */
 export const REPORT_MS = 1_000;
 /** How long a front may avoid a backend that was down. By default, nginx does for 10 s, and Traefik for up to 30 s. */
-export const RECONNECT_MS = 30_000;
+const RECONNECT_MS = 30_000;
 
 /** Undefined if no new task runs, or none has failed a request. */
 export function observeOwnAnswers(
@@ -90,7 +90,7 @@ export function observeFrontAnswers(
   chain: Chain,
   source: AnswerSource,
 ): Observation | undefined {
-  const { front, databases } = chain;
+  const { front, stores } = chain;
   const failures = failuresOf(view, source, front);
   if (failures.length === 0 || leavesVerdictToOthers(service, chain)) return undefined;
 
@@ -117,7 +117,7 @@ export function observeFrontAnswers(
   const samples = [...(isWhole ? source.baselineOf(front.id) : []), ...recent]
     .map((sample) => ({ ...sample, taskId: front.id }))
     .sort((a, b) => a.atMs - b.atMs);
-  const databaseTasks = newTasks.filter(({ serviceId }) => databases.some(({ id }) => id === serviceId));
+  const storeTasks = newTasks.filter(({ serviceId }) => stores.some(({ id }) => id === serviceId));
   // Errors until the end of the previous update or rollback are not those of the version that it has left running.
   const settledAtMs = latest(changed.flatMap(formerVersions), (one) => one.updateStatus?.completedAtMs ?? 0);
   const isOld = ({ atMs, count, failedCount }: AnswerSample): boolean =>
@@ -139,41 +139,41 @@ export function observeFrontAnswers(
       Math.max(
         unfinished.length > 0 ? Infinity : 0,
         present.every(isNotReady) ? readyAtMs + RECONNECT_MS : 0,
-        latest(databaseTasks, (task) => servingSinceMs(task) + RECOVERY_MS),
+        latest(storeTasks, (task) => servingSinceMs(task) + RECOVERY_MS),
         ...[...new Set([front, ...changed])].map((one) => disturbedUntilMs(view, one, horizons, blamed)),
       ),
   };
 }
 
 /** The failed paths of every version that the service has tasks of. */
-export function failuresOf(view: StoreView, source: AnswerSource, { id }: Service): readonly FailedPath[] {
+function failuresOf(view: StoreView, source: AnswerSource, { id }: Service): readonly FailedPath[] {
   const versions = new Set(view.tasksOfService(id).map(({ specVersion }) => specVersion));
   return [...versions].flatMap((version) => source.failedPathsOf(id, version));
 }
 
-/** An application that changes with a database is the likelier cause. Its verdict can still blame the database. */
-function leavesVerdictToOthers({ id }: Service, { front, backends, databases }: Chain): boolean {
+/** An application that changes with a store is the likelier cause. Its verdict can still blame the store. */
+function leavesVerdictToOthers({ id }: Service, { front, backends, stores }: Chain): boolean {
   const isSuspect = ({ updateStatus: status }: Service): boolean =>
     isUpdating(status) || (status?.state === 'paused' && status.failedPaths !== undefined);
-  const applications = [front, ...backends].filter((one) => !databases.includes(one));
-  return databases.some((one) => one.id === id) && applications.some(isSuspect);
+  const applications = [front, ...backends].filter((one) => !stores.includes(one));
+  return stores.some((one) => one.id === id) && applications.some(isSuspect);
 }
 
-/** Blames the backends that were updated earlier, and a database only if no application can be the cause. */
+/** Blames the backends that were updated earlier, and a store only if no application can be the cause. */
 function findCulprits(
   service: Service,
   others: readonly Service[],
   chain: Chain,
   failedBefore: (one: Service) => boolean,
 ): readonly Service[] {
-  const { front, databases } = chain;
-  const isDatabase = (one: Service): boolean => databases.includes(one);
+  const { front, stores } = chain;
+  const isStore = (one: Service): boolean => stores.includes(one);
   // A fault of the front itself shows in the comparison of its old and new tasks.
-  if (front.id === service.id && concurrentWith(service, chain).every(isDatabase)) return others;
+  if (front.id === service.id && concurrentWith(service, chain).every(isStore)) return others;
   if (!failedBefore(service)) return [];
   const earlier = others.filter((one) => one !== front && one.updateStatus?.state === 'completed');
-  const applications = earlier.filter((one) => !isDatabase(one));
-  return earlier.some(isDatabase) && applications.every(failedBefore) ? earlier.filter(isDatabase) : applications;
+  const applications = earlier.filter((one) => !isStore(one));
+  return earlier.some(isStore) && applications.every(failedBefore) ? earlier.filter(isStore) : applications;
 }
 
 /** A smaller share of the tasks cannot cause enough errors by itself, so the old ones would be failing too. */
@@ -196,8 +196,7 @@ function partSince(failure: FailedPath, sinceMs: number): FailedPath {
 function wasFailingBefore(view: StoreView, service: Service, samples: readonly AnswerSample[]): boolean {
   const startMs = firstTaskAtMs(view, [service]);
   const earlier = samples.filter(({ atMs, count }) => count > 0 && atMs <= startMs - REPORT_MS);
-  const { count, failedCount } = latestOf(earlier, 1);
-  return failedCount > count / 2;
+  return mostlyFail(latestOf(earlier, 1));
 }
 
 function describeChain(front: Service, changed: readonly Service[]): string {

@@ -2,7 +2,7 @@
 // problems. The record is written when the routes begin or cease to fail, and not for each count.
 import type { FailingRoutes, Service } from '@skep/contracts';
 import { deepEqual, routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
-import { type AnswerCounts, historyOf, isUp, pinsOf, sumOf } from '@skep/orchestration';
+import { type AnswerCounts, historyOf, isUp, mostlyFail, pinsOf, sumOf } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
@@ -113,10 +113,6 @@ function hasRecovered(count: Counter, watchedMs: number): boolean {
   if (latest.count >= RECOVERY.count && latest.failedCount === 0) return true;
   if (minute.count > 0) return watchedMs >= MINUTE_MS && !mostlyFail(minute);
   return watchedMs >= SILENCE_MS && count(SILENCE_MS).failedCount === 0;
-}
-
-function mostlyFail({ count, failedCount }: AnswerCounts): boolean {
-  return failedCount > count / 2;
 }
 
 function findPrecedingChange(view: StoreView, service: Service, errorsAtMs: number): string {

@@ -203,7 +203,7 @@ export class TrafficBoard {
   }
 
   private keepBaselines(): void {
-    const baselines = listBaselines(this.timeline.convertView(this.store.view), this.timeline.nowMs());
+    const baselines = listBaselines(this.timeline.convertView(this.store.view));
     const wanted = Map.groupBy(baselines, ({ serviceId }) => serviceId);
     const kept = new Map<string, readonly TaskAnswers[]>();
     for (const [id, spans] of wanted) {

@@ -5,6 +5,7 @@ import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.
 import { recordStack } from '../../orchestration/revisions/revision-content.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { revisionFinder } from './task-revisions.ts';
+import { RouteChecks } from '../../orchestration/revisions/route-checks.ts';
 import { TermTimeline } from '../../state/reconcile/term-timeline.ts';
 import { TrafficBoard } from './traffic-board.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
@@ -30,8 +31,13 @@ function aWorld() {
     add('service', aService({ id: anId(name), spec }));
     add('task', aTask({ id: anId(`t${name}`), serviceId: anId(name), serviceName: name, specVersion: 3 }));
   }
-  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline(clock) });
-  const monitor = new TrafficMonitor({ store, clock, traffic });
+  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline({ store, clock }) });
+  const monitor = new TrafficMonitor({
+    store,
+    clock,
+    traffic,
+    routeChecks: new RouteChecks({ store, answers: traffic }),
+  });
   const sequences = { na: 0, nb: 0, nc: 0 };
   const report = (node, ...samples) => {
     const source = { route: 'shop.test', serviceName: 'shop', taskId: anId('tshop') };
@@ -63,7 +69,7 @@ it('warns of a success while the current version mostly answers 5xx', async () =
   store.seed({ action: 'update', kind: 'service', object: { ...store.view.get('service', SHOP), specVersion: 3 } });
   expect([warning(), warning('progressing')]).toEqual([expect.stringContaining('8 of the last 9'), undefined]);
   await clock.advance(1_000);
-  report('na', { requestCount: 2 });
+  report('na', { requestCount: 5 });
   expect(warning()).toBeUndefined();
 });
 

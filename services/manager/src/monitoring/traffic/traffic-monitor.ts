@@ -4,16 +4,16 @@ import type {
   FailedRequest,
   ListFailedRequestsRequest,
   ListFailedRequestsResponse,
-  Service,
   ServiceState,
   TrafficRow,
   WatchTrafficRequest,
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
-import { type AnswerCounts, type AnswerSource, chainsOf, sumOf } from '@skep/orchestration';
+import { type AnswerSource, chainsOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
+import type { RouteChecks } from '../../orchestration/revisions/route-checks.ts';
 import { resolveService } from '../../state/references.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { sendFrame, type Watcher } from '../usage/send-frame.ts';
@@ -25,16 +25,12 @@ const WINDOW_MS = 60_000;
 const TIDY_PERIOD_MS = 15_000;
 const FAILURES_LISTED_MAX = 100;
 const NODES_NAMED_MAX = 5;
-/**
- * The long window suits a quiet site. The short one suits an unchanged service, such as nginx, in front of a bad
- * release: the long one still has its good answers from before that release.
- */
-const WARNING = { windowsMs: [15_000, 5_000], failuresMin: 3 };
 
 interface TrafficMonitorDependencies {
   readonly store: Pick<ReplicatedStore, 'view'>;
   readonly clock: Clock;
   readonly traffic: TrafficBoard;
+  readonly routeChecks: RouteChecks;
 }
 
 /** Serves the traffic board to users, and tidies it. Exists only while this manager leads. */
@@ -51,6 +47,10 @@ export class TrafficMonitor implements Runnable {
     return this.parts.traffic;
   }
 
+  get routeChecks(): RouteChecks {
+    return this.parts.routeChecks;
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     try {
       while (!signal.aborted) {
@@ -63,18 +63,18 @@ export class TrafficMonitor implements Runnable {
   }
 
   /**
-   * Once all have succeeded, warns of those whose tasks mostly answer 5xx. A backend that is watched alone gets its
-   * front's warning. Unlike a failure, a warning needs no proof of the cause.
+   * Once all have succeeded, warns of those that answer 5xx, which is also why their release has not ended. A backend
+   * that is watched alone gets its front's warning.
    */
   withAnswersWarnings(states: readonly ServiceState[]): readonly ServiceState[] {
     if (states.some(({ verdict }) => verdict !== 'succeeded')) return states;
-    const { store, clock } = this.parts;
+    const { store, routeChecks } = this.parts;
     return states.map((state) => {
       const service = store.view.get('service', state.serviceId);
       if (service === undefined) return state;
-      const chains = states.length === 1 ? chainsOf(store.view, service, clock.wallTimeMs()) : [];
+      const chains = states.length === 1 ? chainsOf(store.view, service) : [];
       for (const one of new Set([service, ...chains.map(({ front }) => front)])) {
-        const errors = this.describeErrors(one);
+        const errors = routeChecks.describeErrors(one);
         const subject = one === service ? 'its tasks' : `${one.spec.annotations.name} in front of it`;
         if (errors !== undefined) return { ...state, answersWarning: `${subject} ${errors}` };
       }
@@ -113,21 +113,6 @@ export class TrafficMonitor implements Runnable {
         return { ...route, ...failure, ...names, ...(revision !== undefined && { revision }) };
       });
     return { requests, warnings: this.warningsAbout(routes) };
-  }
-
-  /** Undefined unless most of the service's answers in one of the windows were 5xx, and the errors go on. */
-  private describeErrors({ id, specVersion }: Service): string | undefined {
-    const { traffic } = this.parts;
-    const startsMs = WARNING.windowsMs.map((windowMs) => traffic.timeline.nowMs() - windowMs);
-    if (!traffic.failedPathsOf(id, specVersion).some((one) => one.lastAtMs >= Math.min(...startsMs))) return undefined;
-    const answers = traffic.answersOf(id).filter((one) => one.specVersion === specVersion && one.count > 0);
-    const sumSince = (sinceMs: number): AnswerCounts => sumOf(answers.filter(({ atMs }) => atMs >= sinceMs));
-    const lastMs = answers.reduce((last, { atMs }) => Math.max(last, atMs), 0);
-    if (sumSince(lastMs).failedCount === 0) return undefined;
-    const bad = startsMs
-      .map(sumSince)
-      .find(({ count, failedCount }) => failedCount >= WARNING.failuresMin && failedCount > count / 2);
-    return bad && `answered ${bad.failedCount} of the last ${bad.count} requests with 5xx`;
   }
 
   private select({ services, stack }: WatchTrafficRequest, principal: Principal): (route: CountedRoute) => boolean {

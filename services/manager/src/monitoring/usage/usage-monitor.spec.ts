@@ -35,7 +35,7 @@ function aWorld() {
     { taskId: anId('tb'), nanoCpus: 20, memoryBytes: 200, forStats: true },
   ]);
   const series = new SeriesArchive({ embedded: memoryArchive(), archives: {}, clock });
-  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline(clock) });
+  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline({ store, clock }) });
   const monitor = new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: N1 });
   const leading = new AbortController();
   onTestFinished(() => leading.abort());

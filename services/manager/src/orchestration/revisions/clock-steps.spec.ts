@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { aCall, operatorApiOf } from '../../../testing/control-fixture.ts';
 import { behind, DATA, front, ROLLBACK, Site, updating } from '../../../testing/site-world.ts';
 import { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
+import { protectedMigrations } from './protected-migrations.ts';
 import { RevisionHistory } from './revision-history.ts';
 
 const HOUR = 3_600;
@@ -24,7 +25,7 @@ class SteppingSite extends Site {
     clock.wallTimeMs = () => this.clock.wallTimeMs();
     this.controllerClock = this.clock.steady;
     const stop = new AbortController();
-    const running = this.timeline.follower(this.store).run(stop.signal);
+    const running = this.timeline.run(stop.signal);
     onTestFinished(() => (stop.abort(), running));
   }
 
@@ -129,8 +130,8 @@ it('protects a running migration across a step forward', async () => {
   const awaiting = { depends_on: { mig: { condition: 'service_completed_successfully' } } };
   await site.release({ mig: { image: 'mig:1', restart: 'no' }, ...behind(2, awaiting) }, { seconds: 5 });
   await site.step({ by: HOUR, at: -70 });
-  const history = new RevisionHistory(site.store.view, 'shop', site.clock.wallTimeMs(), site.traffic);
-  expect(history.protectedMigrations).toEqual([site.service('shop_mig')]);
+  const history = new RevisionHistory(site.store.view, 'shop', site.clock.wallTimeMs(), site.timeline);
+  expect(protectedMigrations(history)).toEqual([site.service('shop_mig')]);
 });
 
 it('names an automatic rollback that follows a step forward', async () => {

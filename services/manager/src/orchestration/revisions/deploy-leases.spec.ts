@@ -4,7 +4,7 @@ import { aCall } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { ReleaseWorld } from '../../../testing/release-world.ts';
 import { RevisionController } from './revision-controller.ts';
-import { LEASE_MS } from './revision-history.ts';
+import { LEASE_MS } from './leases.ts';
 
 it.each([0, 59_000, -59_000])("holds a deploy's lease while its clock is %i ms from the API's", async (stepMs) => {
   const world = new ReleaseWorld();

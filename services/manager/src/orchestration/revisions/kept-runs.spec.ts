@@ -2,6 +2,7 @@ import { hasFailed } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../testing/stack-world.ts';
 import { RevisionHistory } from './revision-history.ts';
+import { fail, noteUnfinishedRuns } from './rollbacks.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 describe.each([
@@ -63,10 +64,10 @@ it('says that an automatic rollback cannot stop a job on a down node', async () 
   const world = new StackWorld();
   await world.release({ web: { image: 'web' }, batch: batch('once') });
   await world.release({ web: { image: 'web' }, batch: batch('batch:2') }, { rollbackOnFailure: true });
-  const history = new RevisionHistory(world.store.view, 'shop', world.fixture.clock.nowMs, world.traffic);
+  const history = new RevisionHistory(world.store.view, 'shop', world.fixture.clock.nowMs, world.timeline);
   world.setNodeState(world.started.at(-1).nodeId, 'down');
-  history.fail('It failed.');
-  history.noteUnfinishedRuns(history.lastGood());
+  fail(history, 'It failed.');
+  noteUnfinishedRuns(history, history.lastGood());
   expect(history.revisions[1].error).toMatch(/^It failed. shop_batch may still be running on node \w+, which is down/);
 });
 

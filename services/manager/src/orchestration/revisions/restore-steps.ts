@@ -23,12 +23,14 @@ import {
 import type { StoreView } from '@skep/store';
 import {
   areSameServices,
+  byName,
   contentOf,
   type RecordedService,
   servicesOfStack,
   withRestartsOf,
 } from './revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
+import { computePartialUndo } from './partial-undo.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
@@ -50,7 +52,12 @@ export function computeRestoreSteps(
   target: StackRevision,
   replaced: StackRevision | undefined,
 ): RestoreSteps {
-  const recorded = inDependencyOrder(withPresentPolicies(view, target));
+  const revisions = revisionsOf(view, target.stack);
+  const later = revisions.filter(({ number }) => number > target.number);
+  const isAutomatic = later[0]?.state === 'applying' && later[0].user === '';
+  const undo =
+    isAutomatic && later[1]?.id === replaced?.id ? computePartialUndo(view, target, later.slice(1)) : undefined;
+  const recorded = inDependencyOrder(undo?.services ?? withPresentPolicies(view, target));
   const replacedSpecs = byName(replaced && contentOf(replaced)?.services);
   const targetSpecs = byName(recorded);
   const isKept = ({ spec }: Service): boolean =>
@@ -66,14 +73,12 @@ export function computeRestoreSteps(
     ...present.filter(mayStillRun).map(({ spec }) => spec.annotations.name),
     ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
   ]);
-  const revisions = revisionsOf(view, target.stack);
-  const later = revisions.filter(({ number }) => number > target.number);
   // A failed deploy has not changed a service that it was pruning, so its rollback leaves a hotfix there.
-  const isAutomatic = later[0]?.state === 'applying' && later[0].user === '';
   const wasPruned = ({ spec }: Service): boolean => replacedSpecs.size > 0 && !replacedSpecs.has(spec.annotations.name);
   const hotfixed = unrecordedAmong(isAutomatic ? present.filter(wasPruned) : [], revisions);
   const restored = recorded.flatMap((one) => {
     const { name } = one.spec.annotations;
+    if (undo?.names.has(name) === false) return [];
     const current = kept.get(name);
     const wanted = current && hotfixed.includes(current) ? current.spec : withScalings(one.spec, later);
     const spec = current ? withScaleOf(wanted, current.spec, replacedSpecs.get(name)?.spec) : wanted;
@@ -233,10 +238,6 @@ function inDependencyOrder(services: readonly RecordedService[]): readonly Recor
   };
   for (const { spec } of services) visit(spec.annotations.name);
   return ordered;
-}
-
-function byName<T extends RecordedService>(services: readonly T[] = []): Map<string, T> {
-  return new Map(services.map((service) => [service.spec.annotations.name, service]));
 }
 
 /** The services that a rollback writes, each with its present spec unless the rollback removes that first. */

@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { isOneOff, serviceFilesOf, sharingBetween, stackOfSpec } from '@skep/objects';
+import { deepEqual, isOneOff, serviceFilesOf, sharingBetween, stackOfSpec } from '@skep/objects';
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
@@ -90,6 +90,26 @@ export function areSameServices(a: readonly RecordedService[], b: readonly Recor
 
 export function withRestartsOf(spec: ServiceSpec, { task: { forceUpdate } }: ServiceSpec): ServiceSpec {
   return { ...spec, task: { ...spec.task, forceUpdate } };
+}
+
+export function nameOf({ spec }: RecordedService): string {
+  return spec.annotations.name;
+}
+
+export function byName<T extends RecordedService>(services: readonly T[] = []): Map<string, T> {
+  return new Map(services.map((service) => [nameOf(service), service]));
+}
+
+/** The names of the services that a revision has added, changed or pruned. Scaling by hand is not its change. */
+export function changedNames(revision: StackRevision, previous: StackRevision | undefined): Set<string> {
+  const [before, after] = [byName(previous && contentOf(previous)?.services), byName(contentOf(revision)?.services)];
+  const isSame = (name: string): boolean => {
+    const [from, to] = [before.get(name)?.spec, after.get(name)?.spec];
+    if (from === undefined || to === undefined || !isSameVersion(withRestartsOf(from, to), to)) return false;
+    const isScaled = to.autoscale !== undefined || revision.scalings?.items.some(({ service }) => service === name);
+    return isScaled === true || deepEqual(from.mode, to.mode);
+  };
+  return new Set([...before.keys(), ...after.keys()].filter((name) => !isSame(name)));
 }
 
 function distinct(texts: readonly string[]): readonly string[] {

@@ -1,15 +1,23 @@
 import { messageOf } from '@skep/base';
 import type { ControlMethods, Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveDependencies, routesOf, STACK_LABEL, stackOfSpec } from '@skep/objects';
-import { type AnswerSource, isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
+import { isChangedByOthers, retiringInTheWay, type Timeline, whyRemovedFirst } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
+import { followCanaries } from './canaries.ts';
+import { abandon, GrantedLeases } from './leases.ts';
+import { computePartialUndo } from './partial-undo.ts';
+import { recordPresent, recordServiceRollbacks } from './present-state.ts';
+import { protectedMigrations } from './protected-migrations.ts';
+import { ReleaseJudge } from './release-judge.ts';
 import { computeRestoreSteps, findRunInTheWay, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
-import { isLeased, LEASE_MS, RevisionHistory } from './revision-history.ts';
+import { RevisionHistory } from './revision-history.ts';
+import { fail, noteUnfinishedRuns } from './rollbacks.ts';
+import type { RouteChecks } from './route-checks.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 const CHECK_PERIOD_MS = 250;
@@ -21,7 +29,8 @@ const PARALLEL_STACKS_MAX = 4;
 type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly kind: 'migration' };
 
 export interface RevisionControllerDependencies extends LoopDependencies {
-  readonly answers?: AnswerSource;
+  readonly timeline?: Timeline;
+  readonly routeChecks?: RouteChecks;
   readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
   /** Throws RpcError if a service would be removed for a successor whose image no node gets. */
   readonly prepareImages: (steps: RestoreSteps, signal: AbortSignal) => Promise<void>;
@@ -32,54 +41,42 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
   readonly name = 'revision-controller';
   /** By stack, its last check, and since when its checks have been regular. */
   private readonly checks = new Map<string, { readonly atMs: number; readonly sinceMs: number }>();
-  /**
-   * By stack, the monotonic time at which a lease that this leader granted ends. The stored end is a wall time, and a
-   * step of the clock must not take the lease from a client that is still deploying.
-   */
-  private readonly leaseEndsMs = new Map<string, number>();
+  private readonly leases: GrantedLeases;
 
   constructor(dependencies: RevisionControllerDependencies) {
     super(dependencies, { parallelMax: PARALLEL_STACKS_MAX });
+    this.leases = new GrantedLeases(dependencies.clock);
   }
 
-  /** The stacks that have a release to judge, or no services. */
+  /** The stacks that have a release to judge, a service that was rolled back, or no services. */
   override initialKeys(): ReadonlySet<string> {
     const { view } = this.dependencies.store;
     const deployed = new Set(view.list('service').map(({ spec }) => stackOfSpec(spec)));
-    const open = view.list('revision').filter((one) => isOpen(one) || !deployed.has(one.stack));
+    const undone = new Set(view.list('service').flatMap((one) => (isRolledBack(one) ? stackOfSpec(one.spec) : [])));
+    const open = view
+      .list('revision')
+      .filter((one) => isOpen(one) || undone.has(one.stack) || !deployed.has(one.stack));
     return new Set(open.map(({ stack }) => stack));
   }
 
   protected override follow(event: ChangeEvent): void {
     const { kind, action, object } = event;
     if (event.kind === 'revision' && action !== 'removed') {
-      this.noteLease(event.object, event.action === 'updated' ? event.previous : undefined);
+      this.leases.note(event.object, event.action === 'updated' ? event.previous : undefined);
     }
-    const stack =
-      kind === 'revision' ? object.stack : kind === 'service' && action === 'removed' && stackOfSpec(object.spec);
+    const isOfService = kind === 'service' && (action === 'removed' || isRolledBack(object));
+    const stack = kind === 'revision' ? object.stack : isOfService && stackOfSpec(object.spec);
     if (stack) this.mark(stack);
   }
 
-  private noteLease({ stack, watch }: StackRevision, previous: StackRevision | undefined): void {
-    if (!watch?.leasedUntilMs || watch.leasedUntilMs === previous?.watch?.leasedUntilMs) return;
-    this.leaseEndsMs.set(stack, this.dependencies.clock.monotonicMs() + LEASE_MS);
-  }
-
-  private hasClient(revision: StackRevision): boolean {
-    const { clock } = this.dependencies;
-    if (!revision.watch?.leasedUntilMs) return false;
-    const endMs = this.leaseEndsMs.get(revision.stack);
-    return endMs === undefined ? isLeased(revision, clock.wallTimeMs()) : clock.monotonicMs() < endMs;
-  }
-
   protected async runJob(stack: string, signal: AbortSignal): Promise<number | undefined> {
-    const { store, clock } = this.dependencies;
-    const revisions = revisionsOf(store.view, stack);
-    const isDeployed = (): boolean => store.view.list('service').some((service) => stackOfSpec(service.spec) === stack);
-    if (revisions.length === 0 || (!revisions.some(isOpen) && isDeployed())) {
+    const { clock } = this.dependencies;
+    const history = this.draft(stack);
+    if (history.newest === undefined || (!history.revisions.some(isOpen) && !history.isRemoved)) {
       this.checks.delete(stack);
-      this.leaseEndsMs.delete(stack);
-      return undefined;
+      this.leases.forget(stack);
+      recordServiceRollbacks(history);
+      if (history.toChange() === undefined) return undefined;
     }
     const [last, atMs] = [this.checks.get(stack), clock.monotonicMs()];
     const sinceMs = last === undefined || atMs - last.atMs > STALL_MS ? atMs : last.sinceMs;
@@ -90,33 +87,39 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
 
   /** Takes one step. A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
   async reconcileStack(stack: string, watchedMs: number, signal: AbortSignal): Promise<void> {
-    const { store, clock, answers } = this.dependencies;
-    const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs(), answers);
-    let history = draft();
+    const { clock, routeChecks } = this.dependencies;
+    let history = this.draft(stack);
     const { newest } = history;
     if (newest === undefined) return;
     const { watch } = newest;
-    if (newest.state === 'applying' && this.hasClient(newest)) return;
+    if (newest.state === 'applying' && this.leases.hasClient(newest)) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
-      if (target !== undefined && history.noteUnfinishedRuns(target)) return this.commit(history);
+      if (target !== undefined && noteUnfinishedRuns(history, target)) return this.commit(history);
       const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
       if (obstacle instanceof RpcError && mayPass(obstacle)) return;
-      history = draft();
+      history = this.draft(stack);
       if (history.newest !== newest) return;
-      if (obstacle === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
-      else if (obstacle instanceof RpcError) history.fail(messageOf(obstacle));
+      if (obstacle === undefined) history.markApplied(restoredFile(history, target));
+      else if (obstacle instanceof RpcError) fail(history, messageOf(obstacle));
       else if (obstacle.kind === 'changed')
         history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
-    } else if (newest.state === 'applying') history.abandon();
-    else if (history.isRemoved) history.recordPresent();
-    else if (newest.unpromoted !== undefined) history.followCanaries();
-    else if (watch !== undefined) {
-      const verdict = history.judge(watchedMs < watch.timeoutMs ? 0 : timeoutSinceStepMs(clock, watch.timeoutMs));
+    } else if (newest.state === 'applying') abandon(history);
+    else if (history.isRemoved) recordPresent(history);
+    else if (newest.unpromoted !== undefined) followCanaries(history);
+    else if (watch === undefined) recordServiceRollbacks(history);
+    else {
+      const judge = new ReleaseJudge(history, routeChecks);
+      const verdict = judge.judge(watchedMs < watch.timeoutMs ? 0 : timeoutSinceStepMs(clock, watch.timeoutMs));
       if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
-      history.conclude(verdict);
+      judge.conclude(verdict);
     }
     await this.commit(history);
+  }
+
+  private draft(stack: string): RevisionHistory {
+    const { store, clock, timeline } = this.dependencies;
+    return new RevisionHistory(store.view, stack, clock.wallTimeMs(), timeline);
   }
 
   private async commit(history: RevisionHistory): Promise<void> {
@@ -141,10 +144,11 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
    */
   private async restore(
     target: StackRevision,
-    { revisions: [rollback, replaced], protectedMigrations }: RevisionHistory,
+    history: RevisionHistory,
     signal: AbortSignal,
   ): Promise<Obstacle | undefined> {
     const { store, clock, control, prepareImages } = this.dependencies;
+    const [rollback, replaced] = history.revisions;
     const context = ownCall(signal);
     await prepareImages(computeRestoreSteps(store.view, target, replaced), signal);
     // A pull takes time, in which the stack can change.
@@ -165,7 +169,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     const overtaken = [...removed, ...restored].find(isOvertaken);
     if (overtaken !== undefined) return { kind: 'changed', name: overtaken.spec.annotations.name };
     const successors = successorsOf(store.view, { removed, restored });
-    const postponed = postponedBy(rollback?.user === '' ? protectedMigrations : [], removed, successors);
+    const postponed = postponedBy(rollback?.user === '' ? protectedMigrations(history) : [], removed, successors);
     for (const service of removed) {
       const stays = postponed.has(service.spec.annotations.name);
       // Retiring stops work that runs once, but a server must retire to give up its routes.
@@ -210,6 +214,17 @@ function postponedBy(
     if (staying.some(isInTheWay) || dependenciesOf(one.spec).some((other) => blocked.has(other))) blocked.add(name);
   }
   return new Set([...kept, ...blocked]);
+}
+
+/** The Compose file of a rollback. There is none for a stack of which only a part has gone back. */
+function restoredFile({ view, newest, revisions }: RevisionHistory, target: StackRevision | undefined): string {
+  if (target === undefined) return '';
+  const later = revisions.slice(1, revisions.indexOf(target));
+  return newest?.user === '' && computePartialUndo(view, target, later) ? '' : (contentOf(target)?.file ?? '');
+}
+
+function isRolledBack({ history }: Service): boolean {
+  return history?.rolledBackTo !== undefined;
 }
 
 function isOpen({ watch, unpromoted }: StackRevision): boolean {

@@ -7,7 +7,8 @@ import { checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { stackProblems, withFailedReleases } from '../../monitoring/problems/stack-problems.ts';
 import { RevisionController } from './revision-controller.ts';
-import { LEASE_MS, REVISIONS_MAX } from './revision-history.ts';
+import { LEASE_MS } from './leases.ts';
+import { REVISIONS_MAX } from './revision-history.ts';
 
 const labels = { [STACK_LABEL]: 'shop' };
 

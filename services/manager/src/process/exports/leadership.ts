@@ -12,7 +12,7 @@ export { computeProblems } from '../../monitoring/problems/problems.ts';
 export { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
 export { createControllers } from '../../orchestration/controllers.ts';
 export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
-export { RevisionHistory } from '../../orchestration/revisions/revision-history.ts';
+export { ReleaseJudge } from '../../orchestration/revisions/release-judge.ts';
 export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';
 export { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
 export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';

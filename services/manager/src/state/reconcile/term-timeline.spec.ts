@@ -9,7 +9,7 @@ import { TermTimeline } from './term-timeline.ts';
 function setUp() {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
-  const timeline = new TermTimeline(clock);
+  const timeline = new TermTimeline({ clock });
   store.subscribe((commit) => timeline.follow(commit));
   const task = aTask();
   /** Stores a status with the present time, and lets a second pass. */

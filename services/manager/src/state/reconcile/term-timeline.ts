@@ -34,7 +34,9 @@ type TermClock = Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
  * Until the wall clock steps, stored times are on this scale already. From then on, the timeline notes when each new
  * timestamp is committed, so that events from before and after the step keep their order and distance.
  */
-export class TermTimeline implements Timeline {
+export class TermTimeline implements Timeline, Runnable {
+  readonly name = 'term-timeline';
+  private readonly store: Pick<ReplicatedStore, 'subscribe'>;
   private readonly clock: TermClock;
   private readonly offsetMs: number;
   private steppedAtMs: number | undefined;
@@ -44,7 +46,8 @@ export class TermTimeline implements Timeline {
   private readonly converted = new WeakMap<object, unknown>();
 
   /** `clock` must be the one that dates the commits. */
-  constructor(clock: TermClock) {
+  constructor({ store, clock }: { readonly store: TermTimeline['store']; readonly clock: TermClock }) {
+    this.store = store;
     this.clock = clock;
     this.offsetMs = clock.wallTimeMs() - clock.monotonicMs();
   }
@@ -53,16 +56,10 @@ export class TermTimeline implements Timeline {
     return Math.round(this.clock.monotonicMs() + this.offsetMs);
   }
 
-  /** The leader's component that passes it the store's commits. */
-  follower(store: Pick<ReplicatedStore, 'subscribe'>): Runnable {
-    return {
-      name: 'term-timeline',
-      run: async (signal) => {
-        const unsubscribe = store.subscribe((commit) => this.follow(commit));
-        if (!signal.aborted) await once(signal, 'abort');
-        unsubscribe();
-      },
-    };
+  async run(signal: AbortSignal): Promise<void> {
+    const unsubscribe = this.store.subscribe((commit) => this.follow(commit));
+    if (!signal.aborted) await once(signal, 'abort');
+    unsubscribe();
   }
 
   /** Must get every commit of the term. */

@@ -1,9 +1,10 @@
 import type { Cluster, NodeAnswer, NodeInquiry, RootRotation, ServiceState } from '@skep/contracts';
 import type { CapturedState } from '@skep/adapter-manager-state';
-import type { AnswerSource } from '@skep/orchestration';
+import type { AnswerSource, Timeline } from '@skep/orchestration';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
 import type { HistorySources } from '../../../monitoring/history/history-reader.ts';
+import type { RouteChecks } from '../../../orchestration/revisions/route-checks.ts';
 import type { ReplicatedStore } from '../../../state/replicated-store.ts';
 
 /** The part of consensus that operators reach through the API. */
@@ -42,4 +43,7 @@ export interface ControlDependencies {
   readonly withAnswersWarnings?: (states: readonly ServiceState[]) => readonly ServiceState[];
   /** Those figures themselves, while this manager leads. */
   readonly answers?: () => AnswerSource | undefined;
+  /** These exist while this manager leads. */
+  readonly timeline?: () => Timeline | undefined;
+  readonly routeChecks?: () => RouteChecks | undefined;
 }

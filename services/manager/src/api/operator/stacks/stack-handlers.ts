@@ -8,9 +8,9 @@ import type {
   StackRevision,
   StacksMethods,
 } from '@skep/contracts';
-import { isStackName, STACK_LABEL } from '@skep/objects';
+import { isStackName, normaliseOrigin, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_RELEASE_CHECKS, type StoreView } from '@skep/store';
 import {
   computeRestoreSteps,
   type RestoreSteps,
@@ -18,8 +18,12 @@ import {
 } from '../../../orchestration/revisions/restore-steps.ts';
 import { asService, withPresentPolicies } from '../../../orchestration/revisions/restored-policies.ts';
 import { changesOfRevision, changesOfRollback } from '../../../orchestration/revisions/revision-changes.ts';
-import { contentOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
-import { isLeased, LEASE_MS, RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
+import { contentOf, nameOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
+import { isLeased, LEASE_MS, renew } from '../../../orchestration/revisions/leases.ts';
+import { recordPresent, resumeFailedUpdates } from '../../../orchestration/revisions/present-state.ts';
+import { protectedMigrations } from '../../../orchestration/revisions/protected-migrations.ts';
+import { RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
+import { beginRollback, defaultTarget, fail, handOver } from '../../../orchestration/revisions/rollbacks.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import { steadyTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
@@ -31,7 +35,9 @@ import { prepareImage } from './prepare-image.ts';
 
 const TOKEN_LENGTH_MAX = 100;
 
-export interface StackDependencies extends SuccessorDependencies, Pick<ControlDependencies, 'answers'> {
+export interface StackDependencies
+  extends SuccessorDependencies,
+    Pick<ControlDependencies, 'timeline' | 'routeChecks'> {
   readonly clock: Clock;
   readonly guard: { principalOf(context: CallContext): Principal };
   /** The use case, which checks each change with the rights in the call's context. */
@@ -44,9 +50,15 @@ export function stackHandlers(
 ): RpcHandlers<Omit<StacksMethods, 'spreadFiles' | 'setMaintenance' | 'getMaintenance'>> {
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
-    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.answers?.());
+    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.timeline?.());
     throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
   };
+
+  /** A revision that has not succeeded must not pass for a good one merely because its tasks run. */
+  const stillHasErrors = async ({ newest, services }: RevisionHistory): Promise<boolean> =>
+    newest !== undefined &&
+    newest.state !== 'succeeded' &&
+    (await dependencies.routeChecks?.()?.haveErrors(services)) === true;
 
   /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
   const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<RestoreSteps> => {
@@ -69,33 +81,36 @@ export function stackHandlers(
         const wanted = `a token of 1 to ${TOKEN_LENGTH_MAX} characters, and a timeout that is not negative`;
         throw new RpcError('invalid-argument', `A deploy needs ${wanted}.`);
       }
+      const before = await access.read(context);
+      const found = historyIn(before, stack);
+      const hasErrors = !isBusy(found, steadyTimeMs(clock)) && (await stillHasErrors(found));
       const draft = (view: StoreView): { history: RevisionHistory; busyWith?: StackRevision } => {
         const history = historyIn(view, stack);
         const { newest } = history;
         if (newest?.watch?.token === watch.token) return { history };
-        if (
-          newest &&
-          (newest.state === 'applying' ||
-            isLeased(newest, steadyTimeMs(clock)) ||
-            history.protectedMigrations.length > 0)
-        ) {
-          return { history, busyWith: newest };
-        }
-        history.beginDeploy(callerNameOf(view, context.caller), watch, acceptedOrigin(context, origin));
+        if (newest && isBusy(history, steadyTimeMs(clock))) return { history, busyWith: newest };
+        const names = recordPresent(history, hasErrors).map(nameOf);
+        const isMixed = history.newest?.state !== 'succeeded' && names.length > 0;
+        const healthy = isMixed &&
+          featureLevelOf(view.cluster()) >= LEVEL_OF_RELEASE_CHECKS && { healthyBefore: { names } };
+        const leased = { ...watch, leasedUntilMs: history.nowMs + LEASE_MS };
+        history.add(
+          { cause: 'deploy', user: callerNameOf(view, context.caller), watch: leased, ...healthy },
+          normaliseOrigin(acceptedOrigin(context, origin)),
+        );
         return { history };
       };
       let checked: number | undefined;
       if (watch.rollbackOnFailure) {
-        const view = await access.read(context);
-        const { history, busyWith } = draft(view);
+        const { history, busyWith } = draft(before);
         const fallback = busyWith === undefined ? history.lastGood() : undefined;
-        if (fallback !== undefined) await checkRestore(view, fallback, context);
+        if (fallback !== undefined) await checkRestore(before, fallback, context);
         checked = fallback?.number;
       }
-      return access.write<BeginDeployResponse>(context, (view) => {
+      const begun = await access.write<BeginDeployResponse>(context, (view) => {
         const { history, busyWith } = draft(view);
         if (busyWith !== undefined) {
-          const migration = history.protectedMigrations[0]?.spec.annotations.name;
+          const migration = protectedMigrations(history)[0]?.spec.annotations.name;
           return { kind: 'unchanged', result: { busyWith: present(busyWith), ...(migration && { migration }) } };
         }
         const fallbackNumber = history.lastGood()?.number;
@@ -109,6 +124,8 @@ export function stackHandlers(
           ...(history.newest?.origin && { hasOrigin: true }),
         });
       });
+      if (begun.busyWith === undefined) void dependencies.routeChecks?.()?.probeBefore(stack);
+      return begun;
     },
 
     advanceDeploy: (request, context) =>
@@ -118,7 +135,7 @@ export function stackHandlers(
         advance(history, request, clock.wallTimeMs());
         return planOf(history, {
           ...(history.newest && { newest: present(history.newest) }),
-          ...(request.step === 'unchanged' && history.stillFails && { stillFails: true }),
+          ...(request.step === 'unchanged' && history.newest?.failedPaths && { stillFails: true }),
         });
       }),
 
@@ -135,6 +152,7 @@ export function stackHandlers(
       const target = chooseTarget(checked, stack, toNumber);
       const steps = await checkRestore(before, target, context);
       await checkRestoredImages(dependencies, before, steps, context.signal);
+      const hasErrors = await stillHasErrors(checked);
       const items = [
         ...restoreWarnings(before, target, steps, clock.wallTimeMs()),
         ...volumeWarnings(before, target, steps),
@@ -144,9 +162,9 @@ export function stackHandlers(
         if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
           throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
         }
-        if (history.newest?.state === 'applying') history.handOver(target);
-        else history.recordPresent();
-        history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs, acceptedOrigin(context, origin));
+        if (history.newest?.state === 'applying') handOver(history, target);
+        else recordPresent(history, hasErrors);
+        beginRollback(history, callerNameOf(view, context.caller), target, timeoutMs, acceptedOrigin(context, origin));
         return planOf(
           history,
           history.newest === undefined ? {} : { revision: present(history.newest), warnings: { items } },
@@ -206,8 +224,15 @@ function volumeWarnings(
 }
 
 /** A user may take over from an automatic rollback that waits for a migration. */
-function holdsUpRollback({ newest, protectedMigrations }: RevisionHistory): boolean {
-  return newest?.state === 'applying' && !(newest.user === '' && protectedMigrations.length > 0);
+function holdsUpRollback(history: RevisionHistory): boolean {
+  const { newest } = history;
+  return newest?.state === 'applying' && !(newest.user === '' && protectedMigrations(history).length > 0);
+}
+
+function isBusy(history: RevisionHistory, nowMs: number): boolean {
+  const { newest } = history;
+  if (newest === undefined) return false;
+  return newest.state === 'applying' || isLeased(newest, nowMs) || protectedMigrations(history).length > 0;
 }
 
 /** The verdict would tell the caller how another stack's service stands. */
@@ -231,21 +256,22 @@ function advance(
   }
   const isApplying = newest.state === 'applying';
   if (step === 'superseded') return history.supersede(error);
+  // A deploy that was refused has an error, and changes nothing.
+  if (isApplying && (step === 'applied' || (step === 'unchanged' && error === ''))) resumeFailedUpdates(history);
   if (step === 'unchanged' && isApplying) return history.dropNewest();
   if (step === 'applied' && isApplying) {
     history.markApplied(file, written);
-    history.resumeBackends();
     history.recordWarnings(warnings?.items ?? []);
   }
   const hasEnded = step === 'detached' || step === 'failed' || (step === 'succeeded' && !isApplying);
-  history.renew(hasEnded ? 0 : nowMs + LEASE_MS);
+  renew(history, hasEnded ? 0 : nowMs + LEASE_MS);
   // Once everything is written, the leader alone decides the outcome.
-  if (step === 'failed' && isApplying) history.fail(error, file);
+  if (step === 'failed' && isApplying) fail(history, error, file);
 }
 
 function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {
   const { revisions, newest } = history;
-  const target = number === undefined ? history.previous() : mustFind(revisions, stack, number);
+  const target = number === undefined ? defaultTarget(history) : mustFind(revisions, stack, number);
   if (target?.content) return target;
   if (newest === undefined) throw noHistory(stack);
   const problem =

@@ -1,0 +1,157 @@
+// Releases that only the probe of their routes can judge, and what their automatic rollback touches.
+import { describe, expect, it } from 'vitest';
+import { behind, front, Site, updating } from '../../../testing/site-world.ts';
+
+const UNDO = { rollbackOnFailure: true };
+const DATA = { volumes: ['data:/data'] };
+
+async function aQuietSite(file) {
+  const site = Object.assign(await Site.serving(file, { seconds: 10 }), { hasVisitors: false });
+  await site.pass(70);
+  return site;
+}
+
+describe('a site without visitors', () => {
+  it.each([
+    ['its routed service', (tag) => ({ front: front(tag) }), 'front:1'],
+    ['a service behind that', behind, 'front:1 web:1'],
+  ])('is rolled back if %s keeps answering 500', async (_, file, images) => {
+    const site = await aQuietSite(file(1));
+    await site.release(file(500), UNDO);
+    expect(site.history).toEqual(['deploy succeeded', 'deploy failed', 'rollback succeeded']);
+    expect(site.revisions[1].error).toBe(
+      'Route shop.test of shop_front keeps answering 500. It answered before this release.',
+    );
+    expect(site.images).toBe(images);
+  });
+
+  it('stays as deployed if the route was failing before, whichever service changes', async () => {
+    const file = (tag) => ({ front: front(1), worker: { image: `worker:${tag}` } });
+    const site = Object.assign(await aQuietSite(file(1)), { statusOf: () => 500 });
+    await site.release(file(2), UNDO);
+    expect([site.history.at(-1), site.images]).toEqual(['deploy failed', 'front:1 worker:2']);
+  });
+
+  it.each([200, 302, 401, 404, 0])('passes with status %d, as early as without a probe', async (status) => {
+    const secondsOf = async (abilities) => {
+      const site = Object.assign(await aQuietSite(behind(1)), { statusOf: () => status });
+      site.describeProxy(abilities);
+      await site.release(behind(2), { seconds: 0 });
+      for (let seconds = 0; seconds < 20; seconds += 1, await site.pass(1)) {
+        if (site.revisions[0].state === 'succeeded') return seconds;
+      }
+      throw new Error('It has not succeeded.');
+    };
+    expect(await secondsOf({ probesRoutes: true })).toBe(await secondsOf({}));
+  });
+
+  it('is asked once before and once after, for the path of its check, and not for a redirect', async () => {
+    const routes = [
+      'shop.test/a:80,tls=off',
+      'shop.test:80,tls=off,check=/up',
+      'host=www.test,tls=off,redirect=shop.test',
+    ];
+    const file = (tag) => ({ front: front(tag, { 'x-routes': routes }) });
+    const [site, paths] = [await aQuietSite(file(1)), []];
+    site.statusOf = ({ path }) => paths.push(path) && 200;
+    await site.release(file(2));
+    expect(paths).toEqual(['/a', '/up', '/a', '/up']);
+  });
+
+  it.each([
+    ['allows any share of errors', { probesRoutes: true }, updating({ 'x-max-error-ratio': 1 })],
+    ['has only proxies that cannot probe', {}, {}],
+  ])('passes if it %s', async (_, abilities, more) => {
+    const site = await aQuietSite(behind(1));
+    site.describeProxy(abilities);
+    await site.release(behind(500, more));
+    expect(site.history.at(-1)).toBe('deploy succeeded');
+  });
+
+  it.each([
+    [[2, 500], 'db:2 front:1 web:1', 'rollback succeeded'],
+    [[500, 1], 'db:500 front:1 web:1', 'deploy failed'],
+  ])('keeps its pinned service after a release of %j', async (tags, images, last) => {
+    const file = (db, web) => ({ db: { image: `db:${db}`, ...DATA }, ...behind(web, { depends_on: ['db'] }) });
+    const site = await aQuietSite(file(1, 1));
+    await site.release(file(...tags), UNDO);
+    expect([site.images, site.history.at(-1)]).toEqual([images, last]);
+  });
+});
+
+it.each([true, false])('a first start may answer 503 for a minute (visitors: %s)', async (hasVisitors) => {
+  const site = Object.assign(await Site.serving({ worker: { image: 'worker:1' } }), { hasVisitors });
+  const readyAtMs = site.fixture.clock.nowMs + 60_000;
+  Object.assign(site, { failure: { status: 503 }, failedShare: () => Number(site.fixture.clock.nowMs < readyAtMs) });
+  await site.release(behind(1), { seconds: 55, revision: { timeoutMs: 120_000 } });
+  expect(site.routeChecks.describeErrors(site.service('shop_front'))).toContain('the deploy waits');
+  await site.pass(10);
+  expect(site.history.at(-1)).toBe('deploy succeeded');
+});
+
+it.each([
+  ['a service that it changed', behind(2), 'deploy failed'],
+  ['another service', { ...behind(1), worker: { image: 'worker:1' } }, 'deploy succeeded'],
+])("visitors' errors on a path that is not probed, from %s, end a release as %s", async (_, file, last) => {
+  const site = Object.assign(await Site.serving(behind(1)), { statusOf: () => 404, failedShare: () => 0.7 });
+  await site.pass(70);
+  await site.release(file, UNDO);
+  expect(site.history.at(-1)).toBe(last);
+});
+
+describe('after the failed update of a service that has since recovered', () => {
+  const file = (db, web, worker = 'worker:1') => ({
+    db: { image: db, ...DATA },
+    web: { image: web, depends_on: ['db'] },
+    worker: { image: worker },
+  });
+
+  /** The image "db:18" exits until its data is restored. */
+  async function aRecoveredSite(worker) {
+    const site = await Site.serving(file('db:15', 'web:1'), { seconds: 10 });
+    const nextState = site.nextState;
+    site.nextState = (task) =>
+      task.spec.container.image === 'db:18' && task.status.state === 'running' && task.desiredState === 'running'
+        ? 'failed'
+        : nextState.call(site, task);
+    await site.release(file('db:18', 'web:1', worker), { seconds: 20 });
+    site.nextState = nextState;
+    await site.pass(90);
+    expect([site.history.at(-1), site.stateOf('db')]).toEqual(['deploy failed', 'paused']);
+    return site;
+  }
+
+  it.each(['web:1', 'web:2'])('a deploy with %s succeeds, and ends the pause', async (web) => {
+    const site = await aRecoveredSite();
+    await site.release(file('db:18', web), UNDO);
+    expect([site.revisions[0].state, site.stateOf('db')]).toEqual(['succeeded', 'completed']);
+    expect(site.images).toBe(`db:18 ${web} worker:1`);
+  });
+
+  it.each([
+    ['worker:1', 'db:18', 'bad'],
+    ['worker:1', 'bad', 'web:1'],
+    ['bad:1', 'db:18', 'web:2'],
+    ['bad:1', 'bad', 'web:1'],
+  ])(
+    'beside the worker %s, a failed release of %s and %s does not bring back its old version',
+    async (worker, ...rest) => {
+      const site = await aRecoveredSite(worker);
+      await site.release(file(...rest, worker), UNDO);
+      expect(site.revisions[0].cause).toBe('rollback');
+      const imageOf = (name) => site.service(`shop_${name}`).spec.task.container.image;
+      expect(['db', 'web', 'worker'].map(imageOf)).toEqual(['db:18', 'web:1', worker]);
+    },
+  );
+});
+
+it.each(['bad', 'web:2'])("the rollback of one service from %s becomes its stack's newest revision", async (image) => {
+  const site = await Site.serving(behind(1), { seconds: 10 });
+  await site.release(behind(1, { image }), { seconds: 30 });
+  await site.rollBack('shop_web');
+  expect(site.revisions).toMatchObject([
+    { cause: 'found', state: 'succeeded', origin: { message: 'rollback of shop_web' } },
+    { rolledBack: true },
+    { rolledBack: false },
+  ]);
+});

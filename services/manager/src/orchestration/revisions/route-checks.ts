@@ -1,0 +1,143 @@
+import { isProxyNode, proxyProblemOf } from '@skep/assignments';
+import type { RouteProbe, Service, StackRevision } from '@skep/contracts';
+import {
+  type AnswerSource,
+  describeErrors,
+  findRouteErrors,
+  hasAnswered,
+  listProbes,
+  type ProbeResult,
+  type ReleaseVerdict,
+} from '@skep/orchestration';
+import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
+import type { Dispatcher } from '../dispatcher/dispatcher.ts';
+import { changedNames, nameOf, stayingServices } from './revision-content.ts';
+import type { RevisionHistory } from './revision-history.ts';
+
+/** How often a route is requested until it answers. */
+const PROBE_PERIOD_MS = 1_000;
+/** A worker gives up after 5 s. */
+const PROBE_DEADLINE_MS = 7_000;
+/** Further routes of a stack are judged only by their visitors. */
+const PROBES_MAX = 200;
+
+const WAITING: ReleaseVerdict = { verdict: 'progressing', error: '' };
+
+interface RouteCheckDependencies {
+  readonly store: Pick<ReplicatedStore, 'view'>;
+  readonly answers: AnswerSource;
+  readonly ask: Dispatcher['ask'];
+}
+
+/** What is known of one deploy's routes. Times are on the timeline. */
+interface Checks {
+  readonly token: string | undefined;
+  before: readonly ProbeResult[];
+  /** Since its services have last settled. `nextAtMs` is Infinity while a node is being asked. */
+  after?: { readonly sinceMs: number; nextAtMs: number; results?: readonly ProbeResult[] } | undefined;
+  failingSinceMs?: number;
+  changedNames?: ReadonlySet<string>;
+}
+
+/** Has a proxy request a stack's routes before and after each deploy. A new leader knows no earlier answers. */
+export class RouteChecks {
+  private readonly parts: RouteCheckDependencies;
+  /** By the revision's ID. */
+  private readonly checks = new Map<string, Checks>();
+
+  constructor(parts: RouteCheckDependencies) {
+    this.parts = parts;
+  }
+
+  /** Call it when a deploy has begun. The deploy need not wait, since a task finishes its requests before it stops. */
+  async probeBefore(stack: string): Promise<void> {
+    const { view } = this.parts.store;
+    const [newest] = revisionsOf(view, stack);
+    if (newest === undefined) return;
+    const checks = this.checksOf(newest);
+    checks.before = await this.probe(listProbes(view, stayingServices(view, stack), []));
+  }
+
+  /** Whether one of these services answers its probe or most of its visitors with 5xx. */
+  async haveErrors(services: readonly Service[]): Promise<boolean> {
+    const { store, answers } = this.parts;
+    const after = await this.probe(listProbes(store.view, services, []));
+    return findRouteErrors(store.view, answers, { changed: services, before: [], after, sinceMs: 0 }) !== undefined;
+  }
+
+  /**
+   * Holds back a deploy's success while its routes answer 5xx, and fails it once that has lasted for its timeout. The
+   * probes begin in the monitor period, so that a good release does not wait for them.
+   */
+  judge({ view, revisions: [newest, previous], services }: RevisionHistory, verdict: ReleaseVerdict): ReleaseVerdict {
+    if (newest?.cause !== 'deploy') return verdict;
+    const checks = this.checksOf(newest);
+    const nowMs = this.parts.answers.timeline.nowMs();
+    checks.after = verdict.isSettled ? (checks.after ?? { sinceMs: nowMs, nextAtMs: nowMs }) : undefined;
+    const { before, after } = checks;
+    if (after === undefined) return verdict;
+    const names = (checks.changedNames ??= changedNames(newest, previous));
+    const changed = services.filter((one) => names.has(nameOf(one)));
+    if (nowMs >= after.nextAtMs) {
+      const open = after.results?.filter((one) => !hasAnswered(one)) ?? listProbes(view, services, changed);
+      void this.probeAfter(after, open);
+    }
+    if (verdict.verdict !== 'succeeded') return verdict;
+    if (after.results === undefined) return WAITING;
+    const evidence = { changed, before, after: after.results, sinceMs: after.sinceMs + PROBE_PERIOD_MS };
+    const failure = findRouteErrors(view, this.parts.answers, evidence);
+    if (failure === undefined) return verdict;
+    checks.failingSinceMs ??= nowMs;
+    return nowMs - checks.failingSinceMs >= (newest.watch?.timeoutMs || Infinity) ? failure : WAITING;
+  }
+
+  /** What the service's tasks have answered, if that is an open release's failed probe or mostly 5xx. */
+  describeErrors(service: Service): string | undefined {
+    this.forgetEnded();
+    const failed = [...this.checks.values()]
+      .flatMap(({ after }) => after?.results ?? [])
+      .find(({ serviceName, status }) => serviceName === nameOf(service) && status >= 500);
+    if (failed === undefined) return describeErrors(this.parts.answers, service);
+    return `answered the check of route ${failed.route} with ${failed.status}, and the deploy waits for that to end`;
+  }
+
+  private checksOf({ id, watch }: StackRevision): Checks {
+    this.forgetEnded();
+    const checks = this.checks.get(id) ?? { token: watch?.token, before: [] };
+    this.checks.set(id, checks);
+    return checks;
+  }
+
+  private forgetEnded(): void {
+    const { view } = this.parts.store;
+    for (const [id, { token }] of this.checks)
+      if (view.get('revision', id)?.watch?.token !== token) this.checks.delete(id);
+  }
+
+  private async probeAfter(after: NonNullable<Checks['after']>, probes: readonly RouteProbe[]): Promise<void> {
+    after.nextAtMs = Infinity;
+    after.results = probes.length === 0 || this.findNodeId() === undefined ? [] : await this.probe(probes);
+    after.nextAtMs = this.parts.answers.timeline.nowMs() + PROBE_PERIOD_MS;
+  }
+
+  /** Never rejects. */
+  private async probe(all: readonly RouteProbe[]): Promise<readonly ProbeResult[]> {
+    const probes = all.slice(0, PROBES_MAX).map(({ route, serviceName, path }) => ({ route, serviceName, path }));
+    const nodeId = this.findNodeId();
+    if (nodeId === undefined || probes.length === 0) return [];
+    const answer = await this.parts
+      .ask(nodeId, { kind: 'probe-routes', probes }, PROBE_DEADLINE_MS, new AbortController().signal)
+      .catch(() => undefined);
+    return probes.map((probe, at) => ({ ...probe, status: answer?.routeStatuses?.items[at] ?? 0 }));
+  }
+
+  private findNodeId(): string | undefined {
+    const { view } = this.parts.store;
+    const able = view.list('node').filter((node) => {
+      const { serving, probesRoutes } = node.description?.proxy ?? {};
+      return serving && probesRoutes && node.status.state === 'ready' && isProxyNode(view.cluster()?.proxy, node);
+    });
+    return (able.find((node) => proxyProblemOf(node) === '') ?? able[0])?.id;
+  }
+}
