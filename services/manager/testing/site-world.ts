@@ -5,6 +5,7 @@ import { StackWorld } from './stack-world.ts';
 export class Site extends StackWorld {
   sequence = 0;
   hasVisitors = true;
+  requestCount = 10;
   statusOf = () => (this.failedShare() === 1 ? 500 : 200);
   failedShare = () => {
     const services = Map.groupBy(this.tasks, ({ serviceId }) => serviceId).values();
@@ -52,12 +53,12 @@ export class Site extends StackWorld {
     const front = this.tasks.find(({ serviceName }) => serviceName === 'shop_front');
     if (front === undefined || !this.hasVisitors) return;
     const { nowMs } = this.fixture.clock;
-    const count = Math.round(10 * this.failedShare());
-    if (count < 10) this.workedAtMs = nowMs;
+    const count = Math.round(this.requestCount * this.failedShare());
+    if (count < this.requestCount) this.workedAtMs = nowMs;
     const failure = { method: 'GET', path: '/', status: 500, count, workedAgoMs: nowMs - this.workedAtMs };
     const sample = {
       ...{ route: 'shop.test', serviceName: 'shop_front', taskId: front.id, timeCounts: [] },
-      ...{ requestCount: 10, clientErrorCount: 0, serverErrorCount: count },
+      ...{ requestCount: this.requestCount, clientErrorCount: 0, serverErrorCount: count },
       failures: count === 0 ? [] : [{ ...failure, ...this.failure }],
     };
     this.traffic.note(anId('wa'), { spanMs: 1_000, sequence: (this.sequence += 1), samples: [sample] });

@@ -60,6 +60,10 @@ describe('a route', () => {
     ['a.test,allow=10.0.0.0/33', 'allowedAddresses[0]'],
     ['a.test,sticky-cookie=a;b', 'stickyCookie'],
     ['a.test,timeout=10ms', 'responseTimeoutMs'],
+    ['a.test,check=health', 'checkPath'],
+    ['a.test,check=/a b', 'checkPath'],
+    ['a.test/api,strip-prefix,check=/apiary', 'checkPath'],
+    ['a.test,redirect=b.test,check=/up', 'checkPath'],
     ['a.test,tls=secret', 'certificate'],
     ['a.test,tls=off,cert=c', 'tls'],
     ['a.test,key=k', 'tls'],
@@ -95,11 +99,11 @@ describe('x-routes', () => {
   it("has both forms, and names the stack's secrets", () => {
     const { services } = read(`
       - app.example.com,basic-auth=users
-      - { host: app.example.com, path: /api, port: 81, strip_prefix: true, allow: [10.0.0.0/8], timeout: 2m }
+      - { host: app.example.com, path: /api, check: "/api?up=1", port: 81, strip_prefix: true, allow: [10.0.0.0/8], timeout: 2m }
       - { host: app.example.com, exact: true, hsts: true, protocol: https }`);
     expect(services[0].spec.routes.items.map(formatRoute)).toEqual([
       'app.example.com,basic-auth=shop_users',
-      'app.example.com/api:81,strip-prefix=true,allow=10.0.0.0/8,timeout=2m',
+      'app.example.com/api:81,strip-prefix=true,allow=10.0.0.0/8,timeout=2m,check=/api?up=1',
       'app.example.com,exact=true,protocol=https,hsts=true',
     ]);
   });

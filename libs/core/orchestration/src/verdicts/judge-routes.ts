@@ -3,12 +3,14 @@
 import type { RouteProbe, Service } from '@skep/contracts';
 import { routeNameOf, routesOf, targetPortOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
 import { chainsOf } from './backends.ts';
+import { latest } from './census.ts';
 import { latestOf, mostlyFail, sumOf } from './compare-answers.ts';
 import { commonestPathsOf } from './failure-shares.ts';
 import type { ReleaseVerdict } from './judge-release.ts';
-import { type AnswerSource, samplesOf } from './observed-answers.ts';
+import { type AnswerSource, REPORT_MS, samplesOf } from './observed-answers.ts';
 
 /** The long window suits a quiet site. In the short one, a busy site's earlier good answers outweigh nothing. */
 const WINDOWS_MS = [15_000, 5_000];
@@ -24,8 +26,6 @@ export interface RouteEvidence {
   readonly changed: readonly Service[];
   readonly before: readonly ProbeResult[];
   readonly after: readonly ProbeResult[];
-  /** Visitors' earlier answers do not count. On the timeline. */
-  readonly sinceMs: number;
 }
 
 /** One for each route that leads to a running task. */
@@ -47,7 +47,7 @@ export function hasAnswered({ status }: ProbeResult): boolean {
 export function findRouteErrors(
   view: StoreView,
   source: AnswerSource,
-  { changed, before, after, sinceMs }: RouteEvidence,
+  { changed, before, after }: RouteEvidence,
 ): ReleaseVerdict | undefined {
   const failing = after.filter(({ status }) => status >= 500);
   const broken = failing.find(({ route }) => before.some((one) => one.route === route && hasAnswered(one)));
@@ -59,6 +59,9 @@ export function findRouteErrors(
   }
   // Beside a canary, the old replicas give most answers.
   const rolledOut = changed.filter(({ updateStatus }) => updateStatus?.state !== 'canary');
+  // Errors while tasks were being replaced are not the new version's.
+  const tasks = rolledOut.flatMap(({ id }) => view.tasksOfService(id).filter((task) => isUp(view, task)));
+  const sinceMs = latest(tasks, (task) => servingSinceMs(source.timeline.convert(task))) + REPORT_MS;
   for (const front of new Set(rolledOut.flatMap((one) => chainsOf(view, one)).map(({ front }) => front))) {
     const errors = describeErrors(source, front, sinceMs);
     if (errors === undefined || isExempt(view, front, changed)) continue;

@@ -21,7 +21,7 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
     }
     if (state === 'failed' && !known.some((problem) => problem.stack === stack) && isUnsettled()) {
       return report(
-        `The ${cause} of ${stack} failed`,
+        `The ${cause === 'deploy' ? cause : 'rollback'} of ${stack} failed`,
         `Revision ${number} has not converged.${originOf(view, stack, number)}`,
       );
     }

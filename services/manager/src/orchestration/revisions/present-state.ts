@@ -50,7 +50,7 @@ export function recordServiceRollbacks(history: RevisionHistory): void {
   history.change(() => ({ state: 'converging', watch }));
 }
 
-/** A deploy judges each service by its present state, and not by the failure that once paused its update. */
+/** A release judges each service by its present state, and not by the failure that once paused its update. */
 export function resumeFailedUpdates(history: RevisionHistory): void {
   const { view, services, nowMs } = history;
   history.updated = services

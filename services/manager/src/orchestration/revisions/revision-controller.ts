@@ -10,7 +10,7 @@ import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
 import { followCanaries } from './canaries.ts';
 import { abandon, GrantedLeases } from './leases.ts';
 import { computePartialUndo } from './partial-undo.ts';
-import { recordPresent, recordServiceRollbacks } from './present-state.ts';
+import { recordPresent, recordServiceRollbacks, resumeFailedUpdates } from './present-state.ts';
 import { protectedMigrations } from './protected-migrations.ts';
 import { ReleaseJudge } from './release-judge.ts';
 import { computeRestoreSteps, findRunInTheWay, type RestoreSteps, successorsOf } from './restore-steps.ts';
@@ -100,8 +100,10 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       if (obstacle instanceof RpcError && mayPass(obstacle)) return;
       history = this.draft(stack);
       if (history.newest !== newest) return;
-      if (obstacle === undefined) history.markApplied(restoredFile(history, target));
-      else if (obstacle instanceof RpcError) fail(history, messageOf(obstacle));
+      if (obstacle === undefined) {
+        history.markApplied(restoredFile(history, target));
+        resumeFailedUpdates(history);
+      } else if (obstacle instanceof RpcError) fail(history, messageOf(obstacle));
       else if (obstacle.kind === 'changed')
         history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
     } else if (newest.state === 'applying') abandon(history);

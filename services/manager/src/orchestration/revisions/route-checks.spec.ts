@@ -99,6 +99,16 @@ it.each([
   expect(site.history.at(-1)).toBe(last);
 });
 
+it('fails a release that breaks a path with too few visitors for a comparison', async () => {
+  const site = Object.assign(await Site.serving({ front: front(1) }), { statusOf: () => 404, requestCount: 1 });
+  await site.pass(70);
+  await site.release({ front: front(500) }, UNDO);
+  expect(site.revisions[0]).toMatchObject({
+    state: 'failed',
+    error: expect.stringMatching(/of the last \d+ requests/),
+  });
+});
+
 describe('after the failed update of a service that has since recovered', () => {
   const file = (db, web, worker = 'worker:1') => ({
     db: { image: db, ...DATA },
@@ -126,6 +136,12 @@ describe('after the failed update of a service that has since recovered', () => 
     await site.release(file('db:18', web), UNDO);
     expect([site.revisions[0].state, site.stateOf('db')]).toEqual(['succeeded', 'completed']);
     expect(site.images).toBe(`db:18 ${web} worker:1`);
+  });
+
+  it("a user's rollback that leaves it as it is succeeds", async () => {
+    const site = await aRecoveredSite();
+    await site.rollBack(undefined, { toNumber: 2 });
+    expect(site.history.at(-1)).toBe('rollback succeeded');
   });
 
   it.each([

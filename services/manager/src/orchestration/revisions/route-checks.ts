@@ -35,7 +35,7 @@ interface Checks {
   readonly token: string | undefined;
   before: readonly ProbeResult[];
   /** Since its services have last settled. `nextAtMs` is Infinity while a node is being asked. */
-  after?: { readonly sinceMs: number; nextAtMs: number; results?: readonly ProbeResult[] } | undefined;
+  after?: { nextAtMs: number; results?: readonly ProbeResult[] } | undefined;
   failingSinceMs?: number;
   changedNames?: ReadonlySet<string>;
 }
@@ -63,7 +63,7 @@ export class RouteChecks {
   async haveErrors(services: readonly Service[]): Promise<boolean> {
     const { store, answers } = this.parts;
     const after = await this.probe(listProbes(store.view, services, []));
-    return findRouteErrors(store.view, answers, { changed: services, before: [], after, sinceMs: 0 }) !== undefined;
+    return findRouteErrors(store.view, answers, { changed: services, before: [], after }) !== undefined;
   }
 
   /**
@@ -74,7 +74,7 @@ export class RouteChecks {
     if (newest?.cause !== 'deploy') return verdict;
     const checks = this.checksOf(newest);
     const nowMs = this.parts.answers.timeline.nowMs();
-    checks.after = verdict.isSettled ? (checks.after ?? { sinceMs: nowMs, nextAtMs: nowMs }) : undefined;
+    checks.after = verdict.isSettled ? (checks.after ?? { nextAtMs: nowMs }) : undefined;
     const { before, after } = checks;
     if (after === undefined) return verdict;
     const names = (checks.changedNames ??= changedNames(newest, previous));
@@ -85,8 +85,7 @@ export class RouteChecks {
     }
     if (verdict.verdict !== 'succeeded') return verdict;
     if (after.results === undefined) return WAITING;
-    const evidence = { changed, before, after: after.results, sinceMs: after.sinceMs + PROBE_PERIOD_MS };
-    const failure = findRouteErrors(view, this.parts.answers, evidence);
+    const failure = findRouteErrors(view, this.parts.answers, { changed, before, after: after.results });
     if (failure === undefined) return verdict;
     checks.failingSinceMs ??= nowMs;
     return nowMs - checks.failingSinceMs >= (newest.watch?.timeoutMs || Infinity) ? failure : WAITING;
@@ -117,7 +116,7 @@ export class RouteChecks {
 
   private async probeAfter(after: NonNullable<Checks['after']>, probes: readonly RouteProbe[]): Promise<void> {
     after.nextAtMs = Infinity;
-    after.results = probes.length === 0 || this.findNodeId() === undefined ? [] : await this.probe(probes);
+    after.results = probes.length === 0 ? [] : await this.probe(probes);
     after.nextAtMs = this.parts.answers.timeline.nowMs() + PROBE_PERIOD_MS;
   }
 

@@ -228,6 +228,13 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     expect(await list()).toMatchObject([{ serviceName: 'shop_b' }, { serviceName: 'shop_a' }]);
   });
 
+  it('have no check while a manager would drop it', async () => {
+    const { create, store } = cluster();
+    await create('a', routes('a.test,check=/up'));
+    store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 11 } });
+    await expect(create('b', routes('b.test,check=/up'))).rejects.toThrow('upgrade of every manager');
+  });
+
   it('allow hsts without TLS only behind a trusted proxy', async () => {
     const { create, enable } = cluster();
     const plain = routes('a.test,tls=off,hsts');
