@@ -3,7 +3,6 @@ import { OperationRun, ReleaseJudge, SnapshotWriter } from '@skep/manager/leader
 import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
-import type { StoreView } from '@skep/store';
 import { SimEngine } from '@skep/testing/simulation';
 import { TaskExecutor, TaskRunner } from '@skep/worker/agent';
 import { type Mutation, replaceMethod } from '../mutation-tools.ts';

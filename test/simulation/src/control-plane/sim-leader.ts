@@ -62,6 +62,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
   const { store } = parts;
   const pool = new SimPool({ selfNodeId: NODE_ID, nodes: () => store.view.list('node'), process, machineOf });
   const leading = {
+    timeline: new WhileLeading<never>(),
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<never>(),
     trafficMonitor: new WhileLeading<never>(),

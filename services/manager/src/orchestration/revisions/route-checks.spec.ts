@@ -119,11 +119,11 @@ describe('after the failed update of a service that has since recovered', () => 
   /** The image "db:18" exits until its data is restored. */
   async function aRecoveredSite(worker) {
     const site = await Site.serving(file('db:15', 'web:1'), { seconds: 10 });
-    const nextState = site.nextState;
+    const nextState = site.nextState.bind(site);
     site.nextState = (task) =>
       task.spec.container.image === 'db:18' && task.status.state === 'running' && task.desiredState === 'running'
         ? 'failed'
-        : nextState.call(site, task);
+        : nextState(task);
     await site.release(file('db:18', 'web:1', worker), { seconds: 20 });
     site.nextState = nextState;
     await site.pass(90);
