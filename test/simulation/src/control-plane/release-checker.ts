@@ -15,6 +15,10 @@ interface Release {
   readonly begunAtMs: number;
   /** What it is to run. */
   specs: readonly ServiceSpec[];
+  /** What the stack had when it began. */
+  readonly before: readonly ServiceSpec[];
+  /** An automatic rollback that leaves what earlier deploys have changed or pruned. */
+  readonly isPartial: boolean;
   /** A user has changed or removed one of the stack's services since it began. */
   isDisturbed: boolean;
   /** The last time at which the engines did not run it, or a fault may have hidden that they did. */
@@ -123,15 +127,31 @@ export class ReleaseChecker {
     }
   }
 
-  private begun({ id, stack, cause, user, watch, restoredNumber }: StackRevision): void {
+  private begun({ id, stack, number, cause, user, watch, restoredNumber }: StackRevision): void {
     const nowMs = this.truth.nowMs();
     if (user !== '') this.begunCounts.set(stack, (this.begunCounts.get(stack) ?? 0) + 1);
+    const before = this.servicesOf(stack).flatMap(({ spec, retiring }) => (retiring === true ? [] : [spec]));
+    const target = this.releases.get(`${stack}/${restoredNumber}`)?.specs ?? [];
+    const isPartial = cause === 'rollback' && user === '' && restoredNumber !== number - 2;
     const specs = {
-      deploy: this.files.get(watch?.token ?? ''),
-      rollback: this.releases.get(`${stack}/${restoredNumber}`)?.specs,
-      found: this.servicesOf(stack).flatMap(({ spec, retiring }) => (retiring === true ? [] : [spec])),
+      deploy: this.files.get(watch?.token ?? '') ?? [],
+      rollback: isPartial ? this.undone(`${stack}/${number - 1}`, before, target) : target,
+      found: before,
     }[cause];
-    this.releases.set(id, { begunAtMs: nowMs, specs: specs ?? [], isDisturbed: false, unmetAtMs: nowMs });
+    this.releases.set(id, { begunAtMs: nowMs, specs, before, isPartial, isDisturbed: false, unmetAtMs: nowMs });
+  }
+
+  /** What a failed deploy found. Only the services that it changed and that were not healthy go back to `target`. */
+  private undone(id: string, present: readonly ServiceSpec[], target: readonly ServiceSpec[]): readonly ServiceSpec[] {
+    const { before = [], specs = [] } = this.releases.get(id) ?? {};
+    const healthy = this.truth.view().get('revision', id)?.healthyBefore?.names ?? [];
+    return [...new Set([...before, ...present].map(({ annotations }) => annotations.name))].flatMap((name) => {
+      const [was, is, written, good] = [before, present, specs, target].map((all) =>
+        all.find(({ annotations }) => annotations.name === name),
+      );
+      const isChanged = was === undefined || is === undefined || imageOf(was) !== imageOf(written ?? was);
+      return (isChanged && !healthy.includes(name) ? good : undefined) ?? was ?? [];
+    });
   }
 
   private changed({ id, stack, number, cause, state, error }: StackRevision, previous: StackRevision): void {
@@ -142,7 +162,7 @@ export class ReleaseChecker {
     const subject = `the ${cause} ${id} has ${state}, although`;
     if (state === 'converging') release.unmetAtMs = nowMs();
     if (state === 'succeeded' && !release.isDisturbed) {
-      const unmet = this.findUnmet(release.specs, true) ?? this.findSurplus(stack, release.specs);
+      const unmet = this.findUnmet(release.specs, true) ?? this.findSurplus(stack, release);
       if (unmet !== undefined) this.report(`${subject} ${unmet}`);
     }
     if (state === 'failed' && previous.state === 'converging' && nowMs() - release.unmetAtMs > QUIET_MS) {
@@ -178,9 +198,11 @@ export class ReleaseChecker {
     return undefined;
   }
 
-  private findSurplus(stack: string, specs: readonly ServiceSpec[]): string | undefined {
+  private findSurplus(stack: string, { specs, isPartial }: Release): string | undefined {
     const names = specs.map(({ annotations }) => annotations.name);
-    const surplus = this.servicesOf(stack).find(({ spec }) => !names.includes(spec.annotations.name));
+    const surplus = this.servicesOf(stack).find(
+      ({ spec, retiring }) => !names.includes(spec.annotations.name) && !(isPartial && retiring),
+    );
     return surplus && `${surplus.spec.annotations.name} is still there`;
   }
 
