@@ -17,16 +17,21 @@ export function recordPresent(history: RevisionHistory, hasErrors = false): read
   if (history.isRemoved) return [];
   const healthy = findHealthy(history).filter((one) => !hasErrors || keepsData(history.view, one));
   const isRunning = healthy.length === services.length;
+  // Halfway through a prune, the stack is no version to return to: a rollback would remove the retiring services.
+  const isPruning = history.retiring.length > 0;
   const recorded = newest && contentOf(newest);
   if (newest === undefined || recorded === undefined || !areSameServices(recorded.services, services)) {
     const undone = rolledBackSinceNewest(history).filter(hasUndoneUpdate);
     const message = undone.length > 0 ? `after the automatic rollback of ${undone.map(nameOf).join(', ')}` : undefined;
-    // Halfway through a prune, the stack is no version to return to: a rollback would remove the retiring services.
-    if (history.retiring.length === 0 && addFound(history, { message }) && isRunning) history.succeed();
+    if (addFound(history, { message }) && isRunning && !isPruning) history.succeed();
   } else if (isRunning && (newest.state === 'succeeded' || newest.state === 'converging')) {
     // A deploy that turns out to change nothing must not take away a rollback on failure.
     if (newest.unpromoted !== undefined || newest.watch?.rollbackOnFailure === false) history.succeed();
-  } else if (isRunning && addFound(history, { commit: newest.origin?.commit })) {
+  } else if (
+    isRunning &&
+    !(isPruning && newest.cause === 'found') &&
+    addFound(history, { commit: newest.origin?.commit })
+  ) {
     if (newest.cause !== 'found') history.change(() => ({ restoredNumber: newest.number }));
     history.succeed();
   }

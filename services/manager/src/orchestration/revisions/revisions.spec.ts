@@ -477,7 +477,7 @@ describe('the service that a failed rename has kept', () => {
   it('outlasts a deploy that does not prune', async () => {
     const { deploy, history, images } = await afterFailedRename();
     await deploy([service('db', 'db:2')], { prune: false });
-    expect([(await history())[0], images()]).toEqual(['3 deploy succeeded', ['web:1', 'db:2']]);
+    expect([(await history())[0], images()]).toEqual(['4 deploy succeeded', ['web:1', 'db:2']]);
   });
 });
 
