@@ -19,12 +19,8 @@ const ATTEMPTS_MAX = 4;
 export type Stacks = Pick<RpcClient<StacksMethods>, 'beginDeploy' | 'advanceDeploy' | 'listRevisions' | 'prepareImage'>;
 
 /** How a deploy enters its stack's history. */
-export interface RevisionOptions extends LeaseOptions {
+export interface RevisionOptions {
   readonly stacks: Stacks;
-}
-
-export interface LeaseOptions {
-  readonly stacks: Pick<Stacks, 'beginDeploy' | 'advanceDeploy'>;
   /** Unique to this deploy. */
   readonly token: string;
   /** The resolved Compose file, if there is one. The content of secrets is removed from it here. */
@@ -49,11 +45,11 @@ export interface LeaseOptions {
 export class DeployLease {
   readonly fallbackNumber: number | undefined;
   private readonly stack: string;
-  private readonly options: LeaseOptions;
+  private readonly options: RevisionOptions;
   private readonly ended = new AbortController();
   private loss: Error | undefined;
 
-  private constructor(stack: string, options: LeaseOptions, begun: BeginDeployResponse) {
+  private constructor(stack: string, options: RevisionOptions, begun: BeginDeployResponse) {
     this.stack = stack;
     this.options = options;
     this.fallbackNumber = begun.fallbackNumber;
@@ -61,7 +57,7 @@ export class DeployLease {
   }
 
   /** Waits for the stack's turn. */
-  static async take(stack: string, options: LeaseOptions): Promise<DeployLease> {
+  static async take(stack: string, options: RevisionOptions): Promise<DeployLease> {
     const { stacks, token, rollbackOnFailure, timeoutMs, origin } = options;
     for (;;) {
       const request = { stack, token, rollbackOnFailure, timeoutMs, ...(origin && { origin }) };

@@ -61,7 +61,6 @@ export class DeployWorld {
   });
   readonly dependencies = {
     ...this.fixture.dependencies,
-    answers: () => this.traffic,
     timeline: () => this.timeline,
     routeChecks: () => this.routeChecks,
     random: { ...this.fixture.dependencies.random, objectId: () => this.newId() },

@@ -64,24 +64,20 @@ function printerOf(
   const { name } = spec.annotations;
   const warnings = new TaskWarnings(name, printedWarnings(terminal));
   let announced = '';
-  let hasWarnedOfStart = false;
-  let hasWarnedOfAnswers = false;
+  const warned = new Set<keyof ServiceState>();
+  // These say that a success is in doubt, so even a quiet command prints them.
+  const warnOnce = (kind: keyof ServiceState, text: string | undefined): void => {
+    if (text === undefined || warned.has(kind)) return;
+    warned.add(kind);
+    if (display === QUIET_DISPLAY) printLine(terminal.err, `${name}: warning: ${text}`);
+    else display.note(`${name}: warning: ${text}`);
+  };
   return (state) => {
     const { verdict, wait, message, completedCount, desiredCount } = state;
     if (verdict === 'superseded') return;
     for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
-    if (state.answersWarning !== undefined && !hasWarnedOfAnswers) {
-      const line = `${name}: warning: ${state.answersWarning}; see "swarmctl route errors"`;
-      if (display === QUIET_DISPLAY) printLine(terminal.err, line);
-      else display.note(line);
-      hasWarnedOfAnswers = true;
-    }
-    if (state.firstStartWarning !== undefined && !hasWarnedOfStart) {
-      const line = `${name}: warning: ${state.firstStartWarning}`;
-      if (display === QUIET_DISPLAY) printLine(terminal.err, line);
-      else display.note(line);
-      hasWarnedOfStart = true;
-    }
+    warnOnce('answersWarning', state.answersWarning && `${state.answersWarning}; see "swarmctl route errors"`);
+    warnOnce('firstStartWarning', state.firstStartWarning);
     const { notes, moving } = transfers.take(state.transfers?.items ?? []);
     for (const line of notes) display.note(line);
     const isSettled = verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring');

@@ -5,15 +5,13 @@ import type { Cluster } from '@skep/contracts';
  * which a cluster therefore stores only once every member can. The level in use stands in the cluster's object, and
  * the leader raises it (see computeFeatureLevel).
  *
- * 12. The messages of stored updates and volume operations have fields for their reasons and for what they quote.
+ * 12. The messages of stored updates and volume operations have fields for their reasons and for what they quote. Also
+ *     `runOnce`, `checkPath`, `firstStart`, `withoutRestartPolicy` and `healthyBefore`.
  */
 export const FEATURE_LEVEL_SUPPORTED = 12;
 
 /** From this level on no stored message quotes output without recording that. */
 export const LEVEL_OF_RECORDED_QUOTES = 12;
-
-/** From this level on a route can have `checkPath`, and a revision `healthyBefore`. */
-export const LEVEL_OF_RELEASE_CHECKS = 12;
 
 /** The oldest release whose programs may run beside this one. What earlier ones have stored is migrated. */
 export const PREVIOUS_RELEASE = { version: '0.4.0', featureLevel: 11 } as const;

@@ -8,7 +8,6 @@ export {
   featureLevelOf,
   isUpgraded,
   LEVEL_OF_RECORDED_QUOTES,
-  LEVEL_OF_RELEASE_CHECKS,
   mustSupportLevel,
   PREVIOUS_RELEASE,
 } from './feature-level.ts';

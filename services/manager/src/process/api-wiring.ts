@@ -155,7 +155,6 @@ export class ApiWiring {
       history: this.history,
       trafficHandlers: this.trafficHandlers(),
       withAnswersWarnings: (states) => this.leading.trafficMonitor.current()?.withAnswersWarnings(states) ?? states,
-      answers: () => this.leading.trafficMonitor.current()?.answers,
       routeChecks: () => this.leading.trafficMonitor.current()?.routeChecks,
       timeline: this.leading.timeline.current,
       watchUsage: (...call) => this.watchUsage(...call),

@@ -3,7 +3,6 @@ import { authorOf, describeOrigin, sameTaskSpec, stackOfSpec } from '@skep/objec
 import { historyOf, judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
-import { revisionsOf } from '../../state/stack-revisions.ts';
 import { toProblem } from './problem.ts';
 import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 
@@ -48,10 +47,11 @@ function pruneProblems(view: StoreView, skippedStacks: ReadonlySet<string>): rea
     if (stack === undefined || skippedStacks.has(stack)) return [];
     const names = services.map(({ spec }) => spec.annotations.name).join(', ');
     const title = `${stack} still runs pruned services`;
-    const reason = `They stay until a release succeeds: ${names}. Deploy again with --prune`;
-    if (revisionsOf(view, stack).length > 0) return stackProblem(stack, title, `${reason}, or roll back.`);
-    // Only "docker stack deploy" has deployed it, which records no history.
-    return { ...stackProblem(stack, title, `${reason}.`), command: `swarmctl stack services ${stack}` };
+    return stackProblem(
+      stack,
+      title,
+      `They stay until a release succeeds: ${names}. Deploy again with --prune, or roll back.`,
+    );
   });
 }
 

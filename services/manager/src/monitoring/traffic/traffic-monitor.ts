@@ -10,7 +10,7 @@ import type {
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
-import { type AnswerSource, chainsOf } from '@skep/orchestration';
+import { chainsOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
 import type { RouteChecks } from '../../orchestration/revisions/route-checks.ts';
@@ -41,10 +41,6 @@ export class TrafficMonitor implements Runnable {
 
   constructor(parts: TrafficMonitorDependencies) {
     this.parts = parts;
-  }
-
-  get answers(): AnswerSource {
-    return this.parts.traffic;
   }
 
   get routeChecks(): RouteChecks {

@@ -9,7 +9,7 @@ import type {
 } from '@skep/contracts';
 import { EMPTY_META, isJob, isPreStartStep, stackOfSpec } from '@skep/objects';
 import { hasCompleted, isOneShot, type Timeline, toReleasedService, wallTimeline } from '@skep/orchestration';
-import { type Change, type StoreAction, type StoreView, versionOf } from '@skep/store';
+import { type Change, isUpgraded, type StoreAction, type StoreView, versionOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import {
   byName,
@@ -80,7 +80,9 @@ export class RevisionHistory {
     const others = this.services
       .filter(({ id }) => !own.has(id))
       .map((one) => ({ ...toReleasedService(one), ...((written || this.hasKeptRun(one)) && { unlisted: true }) }));
-    const services = [...(written?.items ?? []), ...others];
+    const storable = ({ withoutRestartPolicy, ...one }: ReleasedService): ReleasedService =>
+      withoutRestartPolicy && isUpgraded(this.view.cluster()) ? { ...one, withoutRestartPolicy } : one;
+    const services = [...(written?.items.map(storable) ?? []), ...others];
     const prunes = written?.prunes ?? this.newest?.cause === 'rollback';
     this.change(({ watch, scalings }) => ({
       ...recordStack(this.view, this.stack, file),

@@ -1,6 +1,6 @@
 import type { Cluster, NodeAnswer, NodeInquiry, RootRotation, ServiceState } from '@skep/contracts';
 import type { CapturedState } from '@skep/adapter-manager-state';
-import type { AnswerSource, Timeline } from '@skep/orchestration';
+import type { Timeline } from '@skep/orchestration';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
 import type { HistorySources } from '../../../monitoring/history/history-reader.ts';
@@ -41,8 +41,6 @@ export interface ControlDependencies {
   ) => Promise<NodeAnswer>;
   /** Adds what the leader's traffic figures say about a verdict. */
   readonly withAnswersWarnings?: (states: readonly ServiceState[]) => readonly ServiceState[];
-  /** Those figures themselves, while this manager leads. */
-  readonly answers?: () => AnswerSource | undefined;
   /** These exist while this manager leads. */
   readonly timeline?: () => Timeline | undefined;
   readonly routeChecks?: () => RouteChecks | undefined;

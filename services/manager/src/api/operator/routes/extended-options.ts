@@ -2,7 +2,7 @@
 import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
 import { deepEqual, mentionsSwitches, routeNameOf, routesOf, tlsOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_RELEASE_CHECKS, type StoreView } from '@skep/store';
+import { isUpgraded, type StoreView } from '@skep/store';
 
 /**
  * Routes that mention none of `exact`, `hsts` and `backendTls` keep the stored ones if they are otherwise equal.
@@ -39,7 +39,7 @@ export function refuseIneffectiveOptions(view: StoreView, spec: ServiceSpec, ser
   const stored = view.get('service', serviceId)?.spec.routes?.items ?? [];
   for (const route of routesOf(spec)) {
     const name = routeNameOf(route);
-    if (route.checkPath !== undefined && featureLevelOf(view.cluster()) < LEVEL_OF_RELEASE_CHECKS) {
+    if (route.checkPath !== undefined && !isUpgraded(view.cluster())) {
       throw new RpcError('failed-precondition', `Route ${name}: check needs an upgrade of every manager first.`);
     }
     const before = stored.find((one) => routeNameOf(one) === name);

@@ -79,7 +79,7 @@ const JUDGED_CHANGES_MAX = 10_000;
 /** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
 export function serviceHandlers(
   access: StoreAccess,
-  { random, clock, answers, withAnswersWarnings }: ControlDependencies,
+  { random, clock, timeline, withAnswersWarnings }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
     createService: ({ spec, registryCredentials, checkIndex, restore, deployedWith }, context: ReviewedContext) => {
@@ -136,7 +136,7 @@ export function serviceHandlers(
       }
       const view = await access.read(context);
       const trial = { ...request, timeoutMs: timeoutSinceStepMs(clock, timeoutMs) };
-      const judged = judgeChanges(view, trial, steadyTimeMs(clock), answers?.()?.timeline);
+      const judged = judgeChanges(view, trial, steadyTimeMs(clock), timeline?.());
       return { ...judged, states: withAnswersWarnings?.(judged.states) ?? judged.states };
     },
   };

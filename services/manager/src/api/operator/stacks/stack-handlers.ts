@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { isStackName, normaliseOrigin, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_RELEASE_CHECKS, type StoreView } from '@skep/store';
+import { isUpgraded, type StoreView } from '@skep/store';
 import {
   computeRestoreSteps,
   type RestoreSteps,
@@ -91,8 +91,7 @@ export function stackHandlers(
         if (newest && isBusy(history, steadyTimeMs(clock))) return { history, busyWith: newest };
         const names = recordPresent(history, hasErrors).map(nameOf);
         const isMixed = history.newest?.state !== 'succeeded' && names.length > 0;
-        const healthy = isMixed &&
-          featureLevelOf(view.cluster()) >= LEVEL_OF_RELEASE_CHECKS && { healthyBefore: { names } };
+        const healthy = isMixed && isUpgraded(view.cluster()) && { healthyBefore: { names } };
         const leased = { ...watch, leasedUntilMs: history.nowMs + LEASE_MS };
         history.add(
           { cause: 'deploy', user: callerNameOf(view, context.caller), watch: leased, ...healthy },
