@@ -6,6 +6,7 @@ afterEach(endWorlds);
 
 const PLAIN = { noCopy: false, labels: {}, driver: 'local', driverOptions: {}, subpath: '' };
 const NFS = { ...PLAIN, labels: { team: 'a' }, driverOptions: { type: 'nfs', device: ':/srv' } };
+const HOST_PATH = { type: 'bind', source: '/srv', project: { pin: { volume: 'srv', path: '/srv' } } };
 const mounts = [{ type: 'volume', source: 'data', target: '/d', readOnly: false, tmpfsSizeBytes: 0 }];
 
 async function worldKnowing(...items) {
@@ -115,6 +116,7 @@ describe('the first task on a new volume', () => {
   it.each([
     ['existed', { health }, PLAIN],
     ['is read-only', { health, mounts: [{ ...mounts[0], readOnly: true }] }],
+    ['is a pinned host path', { health, mounts: [{ ...mounts[0], ...HOST_PATH }] }],
     ['has driver options', { health, mounts: [{ ...mounts[0], volume: NFS }] }],
   ])('is stopped like any other if the volume %s', async (_, container, existing) => {
     const world = await started(container, existing);

@@ -40,12 +40,12 @@ export async function withKnownVolumes(
   const volumes = dependencies.knownVolumes() ?? [];
   const mounts: Mount[] = [];
   for (const given of creation.spec.mounts) {
-    const known = volumes.find(({ name }) => isLocalVolume(given) && name === given.source);
-    const existing = isLocalVolume(given) ? await dependencies.engine.inspectVolume(given.source, signal) : undefined;
+    const isNamed = given.type === 'volume' && isLocalVolume(given);
+    const known = volumes.find(({ name }) => isNamed && name === given.source);
+    const existing = isNamed ? await dependencies.engine.inspectVolume(given.source, signal) : undefined;
     const mount = known === undefined ? given : checkedMount(given, known, existing);
     // With driver settings, a new volume may lead to old data.
-    if (isLocalVolume(mount) && !existing && !hasDriverSettings(mount.volume))
-      dependencies.newVolumes.add(mount.source);
+    if (isNamed && !existing && !hasDriverSettings(mount.volume)) dependencies.newVolumes.add(mount.source);
     mounts.push(mount);
   }
   const name = mounts.find(({ source, readOnly }) => !readOnly && dependencies.newVolumes.has(source))?.source;
