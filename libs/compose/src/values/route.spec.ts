@@ -99,7 +99,8 @@ describe('x-routes', () => {
   it("has both forms, and names the stack's secrets", () => {
     const { services } = read(`
       - app.example.com,basic-auth=users
-      - { host: app.example.com, path: /api, check: "/api?up=1", port: 81, strip_prefix: true, allow: [10.0.0.0/8], timeout: 2m }
+      - { host: app.example.com, path: /api, check: "/api?up=1", port: 81, strip_prefix: true,
+          allow: [10.0.0.0/8], timeout: 2m }
       - { host: app.example.com, exact: true, hsts: true, protocol: https }`);
     expect(services[0].spec.routes.items.map(formatRoute)).toEqual([
       'app.example.com,basic-auth=shop_users',

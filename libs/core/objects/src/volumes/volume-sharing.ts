@@ -32,7 +32,7 @@ export function writesAlone(service: Service): boolean {
   return !sharesVolumes(service) && service.spec.task.container.mounts.some(isWritable);
 }
 
-/** The volumes that all replicas write to. None if each replica also has one of its own, and so keeps its data there. */
+/** The volumes that all replicas write to. None if each replica also has one of its own, where it keeps its data. */
 export function commonMountsOf(spec: ServiceSpec): readonly Mount[] {
   const mounts = spec.mode.kind === 'replicated' ? dataMountsOf(spec) : [];
   return mounts.every((mount) => volumeScopeOf(mount) === 'service') ? mounts : [];

@@ -1,4 +1,4 @@
-// Many programs initialise a volume only if it is empty. After a first start that failed halfway, the next one succeeds.
+// Many programs initialise a volume only if it is empty. After a first start that failed halfway, the next succeeds.
 import type { WatchedChange } from '@skep/contracts';
 import { resolveDependencies } from '@skep/objects';
 import { type Census, changedAtMs } from './census.ts';

@@ -21,7 +21,7 @@ export interface StackFile {
   readonly names: ReadonlySet<string>;
 }
 
-/** Throws RpcError if the service would start to wait for one outside its file, so that the deploy could not succeed. */
+/** Throws RpcError if the service would start to wait for one outside its file, which the deploy cannot end. */
 export function refuseSecondServer(view: StoreView, after: Service, file: StackFile): void {
   const awaited = findAwaited(view, { before: view.get('service', after.id), after }, view.list('service'));
   const first = awaited.find(({ other, isNew }) => isNew && !isOneOff(other) && !hasCompleted(view, other));
