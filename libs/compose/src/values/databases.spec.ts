@@ -20,6 +20,7 @@ it.each([
   [db('hub.test:5000/mysql/mysql-server:8', { command: '--max-connections=50' }), 'false'],
   [db('redis', { command: 'redis-server --appendonly yes' }), 'false'],
   [db('own', { entrypoint: 'docker-entrypoint.sh', command: '/usr/sbin/mysqld' }), 'false'],
+  [db('redis/redis-stack-server'), 'false'],
   [db('postgres', labelled('true')), 'true'],
   [db('postgres', { command: 'pg_dump' }), undefined],
   [db('postgres', { entrypoint: 'backup-loop' }), undefined],
@@ -43,4 +44,14 @@ it.each([
   const refusal = expect.stringMatching(/volumes: shop_one runs the same database on volume "shop_data"/);
   const one = db('postgres', two.deploy?.placement && on('n1'));
   expect(read({ one, two }, data).lines).toEqual(isRefused ? [refusal] : undefined);
+});
+
+it.each([
+  ['./db:/var/lib/postgresql/data', './db/:/var/lib/postgresql/data/', true],
+  ['/srv/db:/var/lib/postgresql', '/srv/db:/var/lib/postgresql', true],
+  ['./a:/var/lib/postgresql/data', './b:/var/lib/postgresql/data', false],
+  ['./init:/docker-entrypoint-initdb.d', './init:/docker-entrypoint-initdb.d', false],
+])('refuses two databases with %s and %s: %s', (first, second, isRefused) => {
+  const [one, two] = [first, second].map((mount) => db('postgres', { volumes: [mount] }));
+  expect(read({ one, two }).lines).toEqual(isRefused ? [expect.stringContaining('runs the same database')] : undefined);
 });

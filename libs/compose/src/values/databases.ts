@@ -1,9 +1,9 @@
 // The only place that knows a database by its image. It writes a label, so the managers need not.
 import type { Mount, ServiceSpec } from '@skep/contracts';
 import {
-  dataMountsOf,
   deepEqual,
   isJob,
+  isLocalVolume,
   pinningOf,
   SHARE_VOLUMES_LABEL,
   sharingLabelOf,
@@ -15,8 +15,10 @@ const DATABASES = [
   { image: /^(postgres(ql)?|postgis|pgvector|timescaledb)$/, server: /^postgres$/ },
   { image: /^(mysql|mariadb|percona)$/, server: /^(mysqld|mariadbd)([-_]safe)?$/ },
   { image: /^mongo(db)?$/, server: /^mongod$/ },
-  { image: /^(redis|valkey)$/, server: /^(redis|valkey)-server$/ },
+  { image: /^(redis(-stack)?|valkey)$/, server: /^(redis|valkey)-server$/ },
 ] as const;
+/** Where their images keep the data. Servers may share other bind mounts, such as a folder of init scripts. */
+const DATA_PATH = /^\/(var\/lib\/(postgresql|mysql)|(pg)?data|bitnami)(\/|$)/;
 
 /** With another command, such an image runs a client or a backup tool. */
 function databaseOf({ mode, task }: ServiceSpec): object | undefined {
@@ -43,11 +45,13 @@ export function withDatabaseLabel(spec: ServiceSpec): ServiceSpec {
 export function findSecondDatabase(spec: ServiceSpec, others: readonly ServiceSpec[]): string | undefined {
   const database = sharingLabelOf(spec) === false ? databaseOf(spec) : undefined;
   const constraintsOf = ({ task }: ServiceSpec): readonly string[] => task.placement?.constraints ?? [];
+  const dataOf = (one: ServiceSpec): readonly Mount[] =>
+    one.task.container.mounts.filter((it) => (it.type === 'bind' ? DATA_PATH.test(it.target) : isLocalVolume(it)));
   for (const other of database === undefined ? [] : others) {
     if (databaseOf(other) !== database || sharingLabelOf(other) === true) continue;
     const isSame = (a: Mount, b: Mount): boolean =>
       a.source === b.source && !a.source.includes('.Service.') && targetOf(a) === targetOf(b) && writesOverlap(a, b);
-    const mount = dataMountsOf(spec).find((own) => dataMountsOf(other).some((one) => isSame(own, one)));
+    const mount = dataOf(spec).find((own) => dataOf(other).some((one) => isSame(own, one)));
     if (mount === undefined) continue;
     // Each has the copy of its own node.
     if (pinningOf(spec, mount) === 'ignores' && !deepEqual(constraintsOf(spec), constraintsOf(other))) continue;
