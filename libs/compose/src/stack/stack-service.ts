@@ -111,7 +111,9 @@ export function toStackService(key: string, entry: ServiceEntry, context: StackC
  */
 function withRunOnceDefault(key: string, spec: ServiceSpec, { awaited }: StackContext): ServiceSpec {
   const { command, args } = spec.task.container;
-  const isNamedSo = /migrat/i.test([key, ...command, ...args].join(' ')) && !isExposed(spec);
+  // In "migrate && serve", the last command is a server, which must fail over.
+  const last = [...command, ...args].join(' ').replace(/^.*(&&|[;\n])(?=\s*\S)/s, '');
+  const isNamedSo = /migrat/i.test(`${key} ${last}`) && !isExposed(spec);
   const mayRetry = spec.task.restart?.condition === 'on-failure';
   return mayRetry && (awaited.has(key) || isNamedSo) ? { runOnce: true, ...spec } : spec;
 }
