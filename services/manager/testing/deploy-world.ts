@@ -53,11 +53,13 @@ export class DeployWorld {
   readonly timeline = new TermTimeline(this.fixture);
   readonly traffic = new TrafficBoard({ ...this.fixture, timeline: this.timeline });
   /** What the proxy answers to a probe. */
-  statusOf = (_probe): number => 200;
+  statusOf = (_probe, _deadlineMs): number => 200;
   readonly routeChecks = new RouteChecks({
     store: this.store,
     answers: this.traffic,
-    ask: async (_, { probes }) => ({ routeStatuses: { items: probes.map(this.statusOf) } }),
+    ask: async (_, { probes }, deadlineMs) => ({
+      routeStatuses: { items: probes.map((probe) => this.statusOf(probe, deadlineMs)) },
+    }),
   });
   readonly dependencies = {
     ...this.fixture.dependencies,

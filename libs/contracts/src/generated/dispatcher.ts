@@ -644,7 +644,7 @@ export interface RouteProbe {
 }
 
 export interface RouteStatuses {
-  /** One HTTP status for each probe. 0 if the proxy does not have the route, or no answer came within 5 s. */
+  /** One HTTP status for each probe. 0 if the proxy does not have the route, or no answer came within 70 s. */
   readonly items: readonly number[];
 }
 

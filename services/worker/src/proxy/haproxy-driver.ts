@@ -17,8 +17,6 @@ const RETRY_PERIOD_MAX_MS = 10_000;
 /** A scrape waits this long for a reload to end, and then reports the previous counts. */
 const SCRAPE_WAIT_MS = 2_000;
 
-const PROBE_WAIT_MS = 5_000;
-
 const PROBLEMS_SHOWN_MAX = 3;
 
 /** Serves the latest plan, one step at a time, and retries until it is served. */
@@ -66,16 +64,14 @@ export class HaproxyDriver implements NodeProxy {
   }
 
   probe(probes: readonly RouteProbe[]): Promise<readonly number[]> {
-    const { clock, runDirectory, signal } = this.options;
-    const patience = clock.sleep(PROBE_WAIT_MS, signal).then(() => 0);
     const statusOf = async (probe: RouteProbe): Promise<number> => {
       const route = this.routes.find((one) => one.name === probe.route && one.serviceName === probe.serviceName);
       if (route === undefined) return 0;
-      const status = await requestRoute(runDirectory, route, probe.path).catch(() => 0);
+      const status = await requestRoute(this.options.runDirectory, route, probe.path).catch(() => 0);
       this.metrics.leaveOut(route, status);
       return status;
     };
-    return Promise.all(probes.map((probe) => Promise.race([statusOf(probe), patience])));
+    return Promise.all(probes.map(statusOf));
   }
 
   private async supervise(): Promise<void> {

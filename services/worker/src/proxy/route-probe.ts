@@ -8,7 +8,7 @@ import { routeIdOf } from './render-maps.ts';
 import { probeRules } from './routing-rules.ts';
 
 const PROBE_SOCKET = 'probe.sock';
-/** Longer than a route's default timeout, so that a slow answer is still seen, and left out of the metrics. */
+/** Longer than a route's default timeout, so that the 504 for a task that hangs is still seen. */
 const REQUEST_TIMEOUT_MS = 70_000;
 
 /** It neither logs nor counts. */

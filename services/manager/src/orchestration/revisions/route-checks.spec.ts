@@ -25,6 +25,13 @@ describe('a site without visitors', () => {
     expect(site.images).toBe(images);
   });
 
+  it('is rolled back if it hangs until the proxy answers 504 after a minute', async () => {
+    const site = await aQuietSite(behind(1));
+    site.statusOf = (_, deadlineMs) => (site.failedShare() === 0 ? 200 : deadlineMs > 60_000 ? 504 : 0);
+    await site.release(behind(500), UNDO);
+    expect(site.history).toEqual(['deploy succeeded', 'deploy failed', 'rollback succeeded']);
+  });
+
   it('stays as deployed if the route was failing before, whichever service changes', async () => {
     const file = (tag) => ({ front: front(1), worker: { image: `worker:${tag}` } });
     const site = Object.assign(await aQuietSite(file(1)), { statusOf: () => 500 });

@@ -17,8 +17,10 @@ import type { RevisionHistory } from './revision-history.ts';
 
 /** How often a route is requested until it answers. */
 const PROBE_PERIOD_MS = 1_000;
-/** A worker gives up after 5 s. */
-const PROBE_DEADLINE_MS = 7_000;
+/** A worker gives up after 70 s. */
+const PROBE_DEADLINE_MS = 75_000;
+/** How long a route that hangs holds up the deploy of its fix. */
+const HURRIED_DEADLINE_MS = 5_000;
 /** Further routes of a stack are judged only by their visitors. */
 const PROBES_MAX = 200;
 
@@ -59,11 +61,12 @@ export class RouteChecks {
     checks.before = await this.probe(listProbes(view, stayingServices(view, stack), []));
   }
 
-  /** Whether one of these services answers its probe or most of its visitors with 5xx. */
+  /** Whether one of these services fails its probe, or answers most of its visitors with 5xx. */
   async haveErrors(services: readonly Service[]): Promise<boolean> {
     const { store, answers } = this.parts;
-    const after = await this.probe(listProbes(store.view, services, []));
-    return findRouteErrors(store.view, answers, { changed: services, before: [], after }) !== undefined;
+    const after = await this.probe(listProbes(store.view, services, []), HURRIED_DEADLINE_MS);
+    const errors = findRouteErrors(store.view, answers, { changed: services, before: [], after });
+    return errors !== undefined || !after.every(hasAnswered);
   }
 
   /**
@@ -121,12 +124,12 @@ export class RouteChecks {
   }
 
   /** Never rejects. */
-  private async probe(all: readonly RouteProbe[]): Promise<readonly ProbeResult[]> {
+  private async probe(all: readonly RouteProbe[], deadlineMs = PROBE_DEADLINE_MS): Promise<readonly ProbeResult[]> {
     const probes = all.slice(0, PROBES_MAX).map(({ route, serviceName, path }) => ({ route, serviceName, path }));
     const nodeId = this.findNodeId();
     if (nodeId === undefined || probes.length === 0) return [];
     const answer = await this.parts
-      .ask(nodeId, { kind: 'probe-routes', probes }, PROBE_DEADLINE_MS, new AbortController().signal)
+      .ask(nodeId, { kind: 'probe-routes', probes }, deadlineMs, new AbortController().signal)
       .catch(() => undefined);
     return probes.map((probe, at) => ({ ...probe, status: answer?.routeStatuses?.items[at] ?? 0 }));
   }
