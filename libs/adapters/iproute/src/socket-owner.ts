@@ -8,40 +8,16 @@ const DESCRIPTORS_MAX = 200_000;
 export async function findSocketOwner(inode: number): Promise<SocketOwner | undefined> {
   const wanted = `socket:[${inode}]`;
   let seen = 0;
-  for (const pid of await namesIn('/proc')) {
+  for (const pid of await readdir('/proc').catch(() => [])) {
     if (!/^\d+$/.test(pid)) continue;
-    for (const descriptor of await namesIn(`/proc/${pid}/fd`)) {
+    // Any of these reads fails if the process has ended meanwhile.
+    for (const descriptor of await readdir(`/proc/${pid}/fd`).catch(() => [])) {
       seen += 1;
       if (seen > DESCRIPTORS_MAX) return undefined;
-      if ((await linkOf(`/proc/${pid}/fd/${descriptor}`)) === wanted) {
-        return { pid: Number(pid), name: await nameOf(pid) };
-      }
+      if ((await readlink(`/proc/${pid}/fd/${descriptor}`).catch(() => undefined)) !== wanted) continue;
+      const name = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => 'unknown');
+      return { pid: Number(pid), name: name.trim() };
     }
   }
   return undefined;
-}
-
-async function nameOf(pid: string): Promise<string> {
-  try {
-    return (await readFile(`/proc/${pid}/comm`, 'utf8')).trim();
-  } catch {
-    return 'unknown';
-  }
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-  try {
-    return await readdir(directory);
-  } catch {
-    // The process has ended meanwhile.
-    return [];
-  }
-}
-
-async function linkOf(path: string): Promise<string | undefined> {
-  try {
-    return await readlink(path);
-  } catch {
-    return undefined;
-  }
 }

@@ -10,14 +10,7 @@ import { verdictOf } from '../../output/services/plan-description.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { rethrowProblems } from '../apply/deploy-shell.ts';
 import { inPlan, printPlan, rejectIncompletePlan } from '../apply/plan.ts';
-import {
-  addComposeFlags,
-  addMountFlags,
-  type ComposeFlags,
-  readStack,
-  STACK_ARGUMENT,
-  type StackInput,
-} from './stack-input.ts';
+import { addComposeFlags, addMountFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const HELP = `
@@ -38,11 +31,6 @@ Examples:
 const BUILDS_NOT_PLANNED = 'This plan did not look at builds. Add --build to include changes of source.';
 
 type PlanFlags = ComposeFlags & RequestFlags & { readonly format?: string; readonly showValues?: boolean };
-
-function describeRunsOnce({ defined: { services } }: StackInput): readonly string[] {
-  const names = services.flatMap((one) => (runsOnce(one, services) ? one.spec.annotations.name : []));
-  return names.length === 0 ? [] : [`Runs once (x-run-once): ${names.join(', ')}`];
-}
 
 /** `swarmctl stack plan` */
 export function addStackPlan(parent: Command, terminal: Terminal): void {
@@ -70,9 +58,11 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
         if (flags.format === 'json') printJson(terminal.out, plan);
         else
           await printPlan(connection, plan, terminal, { showsRestarts: true, showsValues: flags.showValues === true });
-        const isBuildLeftOut = input.builds.length > 0 && flags.build !== true;
-        for (const note of [...describeRunsOnce(input), ...(isBuildLeftOut ? [BUILDS_NOT_PLANNED] : [])])
-          printLine(flags.format === 'json' ? terminal.err : terminal.out, note);
+        const notes = flags.format === 'json' ? terminal.err : terminal.out;
+        const { services } = input.defined;
+        const once = services.flatMap((one) => (runsOnce(one, services) ? one.spec.annotations.name : []));
+        if (once.length > 0) printLine(notes, `Runs once: ${once.join(', ')} (to change that: x-run-once)`);
+        if (input.builds.length > 0 && flags.build !== true) printLine(notes, BUILDS_NOT_PLANNED);
         rejectIncompletePlan(plan);
         return verdictOf(plan);
       });

@@ -41,10 +41,7 @@ import { refuseUnresolvedRun } from './unknown-outcomes.ts';
 const NAME_ID_LENGTH = 6;
 const INSPECTION_MS_MAX = 3_000;
 
-interface ImageCommand {
-  readonly Config: { readonly Cmd?: readonly string[] | null };
-}
-
+type ImageCommand = { readonly Config: { readonly Cmd?: readonly string[] | null } };
 type Program = Pick<ContainerSpec, 'command' | 'args'>;
 type Dependencies = ControlDependencies & Partial<VolumeDataDependencies>;
 

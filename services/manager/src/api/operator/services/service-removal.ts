@@ -1,5 +1,5 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
-import { runsOnce, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { runsOnce, stackOfSpec } from '@skep/objects';
 import { isAtWork } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
@@ -14,7 +14,7 @@ export function planRemoval(
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
   const { id } = service;
-  if (retire !== true || !mayRetire(view, service) || mustStopFirst(view, service) || isAwaited(view, service)) {
+  if (retire !== true || !mayRetire(view, service) || isAwaited(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
@@ -25,11 +25,12 @@ export function planRemoval(
   };
 }
 
-/** A service that has never started serves nobody, and must not start now. */
-function mayRetire(view: StoreView, { id, spec }: Service): boolean {
-  const [newest] = revisionsOf(view, spec.annotations.labels[STACK_LABEL] ?? '');
+/** Not one that has never started, which must not start now, nor work that runs once and may have been renamed. */
+function mayRetire(view: StoreView, service: Service): boolean {
+  if (runsOnce(service, view.list('service')) && isAtWork(view, service)) return false;
+  const [newest] = revisionsOf(view, stackOfSpec(service.spec) ?? '');
   const hasStarted = view
-    .tasksOfService(id)
+    .tasksOfService(service.id)
     .some(
       ({ status }) =>
         status.runningSinceMs !== undefined || ['starting', 'running', 'failed', 'complete'].includes(status.state),
@@ -47,9 +48,4 @@ function isAwaited(view: StoreView, service: Service): boolean {
 
 export function withoutRetirement({ retiring: _, ...service }: Service): Service {
   return service;
-}
-
-/** Work that runs once serves nobody. It must stop before it starts again under another name. */
-function mustStopFirst(view: StoreView, service: Service): boolean {
-  return runsOnce(service, view.list('service')) && isAtWork(view, service);
 }
