@@ -7684,7 +7684,21 @@ export const descriptor = {
        }
       },
       "TaskObservations": {
+       "oneofs": {
+        "_listens": {
+         "oneof": [
+          "listens"
+         ]
+        }
+       },
        "fields": {
+        "listens": {
+         "type": "bool",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
         "dataPaths": {
          "rule": "repeated",
          "type": "string",
@@ -7692,10 +7706,6 @@ export const descriptor = {
         }
        },
        "reserved": [
-        [
-         1,
-         1
-        ],
         [
          3,
          3

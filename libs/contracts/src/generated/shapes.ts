@@ -377,7 +377,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   PlacementExplanation: {"fields":[{"field":"reasons","holder":"list","message":"PlacementReason","required":false}]},
   TaskStatus: {"fields":[{"field":"state","holder":"one","enum":"TaskState","required":true},{"field":"appliedAtMs","holder":"one","optional":true},{"field":"container","holder":"one","message":"ContainerStatus","required":false},{"field":"hostPorts","holder":"one","message":"HostPorts","required":false},{"field":"runningSinceMs","holder":"one","optional":true},{"field":"explanation","holder":"one","message":"PlacementExplanation","required":false},{"field":"pulledBytes","holder":"one","optional":true},{"field":"warning","holder":"one","optional":true},{"field":"prepull","holder":"one","message":"PrepullStatus","required":false},{"field":"causedByNode","holder":"one","optional":true},{"field":"routePorts","holder":"one","message":"RoutePorts","required":false},{"field":"transfer","holder":"one","message":"ImageTransfer","required":false},{"field":"servedUntilMs","holder":"one","optional":true},{"field":"observations","holder":"one","message":"TaskObservations","required":false},{"field":"firstStart","holder":"one","message":"FirstStart","required":false}]},
   FirstStart: {"fields":[]},
-  TaskObservations: {"fields":[]},
+  TaskObservations: {"fields":[{"field":"listens","holder":"one","optional":true}]},
   RoutePorts: {"fields":[{"field":"changedAtMs","holder":"one","optional":true},{"field":"awaitsProxies","holder":"one","optional":true}]},
   ImageTransfer: {"fields":[]},
   PrepullStatus: {"fields":[{"field":"aheadBytes","holder":"one","optional":true},{"field":"transfer","holder":"one","message":"ImageTransfer","required":false}]},

@@ -130,7 +130,7 @@ export interface TaskStatus {
   readonly servedUntilMs?: number;
   /** Unset until the task runs, and if no field applies to it. */
   readonly observations?: TaskObservations;
-  /** Set if it was the first task on a new volume, and has failed without having passed a health check. */
+  /** Set if it is the first task on a new volume, and is starting or has failed, without having passed a health check. */
   readonly firstStart?: FirstStart;
 }
 
@@ -141,6 +141,8 @@ export interface FirstStart {
 
 /** What a worker has seen a task do, where the spec cannot tell. What it has seen once stays. */
 export interface TaskObservations {
+  /** Ignored. Only workers up to 0.4.0 set it. */
+  readonly listens?: boolean;
   /** For a stack's task: the writable bind sources without a pin that are on the node's own disk. */
   readonly dataPaths: readonly string[];
 }

@@ -119,16 +119,16 @@ function observe(task: TaskInProgress, { container, probeOutput = '' }: Sighting
   if (phase === 'ended') return withFirstStart(ended(status, container, nowMs), status, container);
   const seen = containerStatus(container);
   if (!container.attached) return status;
+  const starting = (message: string, error: string): TaskStatus =>
+    withFirstStart(moveTo(status, { state: 'starting', message, error, nowMs, container: seen }), status, container);
   if (container.health === 'starting' && compareTaskStates(status.state, 'running') < 0) {
-    const message = 'started, waiting for the health check';
-    return moveTo(status, { state: 'starting', message, error: '', nowMs, container: seen });
+    return starting('started, waiting for the health check', '');
   }
   if (container.health === 'unhealthy') {
     if (container.newVolume === undefined || status.state === 'running') return status;
     const message = `started, and not stopped for its health check while it may be initialising ${container.newVolume}`;
     // A new error would count as progress.
-    const error = (status.message === message && status.error) || unhealthyError(probeOutput);
-    return moveTo(status, { state: 'starting', message, error, nowMs, container: seen });
+    return starting(message, (status.message === message && status.error) || unhealthyError(probeOutput));
   }
   const message = container.health === 'healthy' ? 'healthy' : 'started';
   const { hostPorts } = container;
@@ -136,10 +136,12 @@ function observe(task: TaskInProgress, { container, probeOutput = '' }: Sighting
   return moveTo(status, { state: 'running', message, error: '', nowMs, container: seen, ...ports });
 }
 
-function withFirstStart(end: TaskStatus, before: TaskStatus, { newVolume, health }: ContainerFacts): TaskStatus {
+function withFirstStart(next: TaskStatus, before: TaskStatus, { newVolume, health }: ContainerFacts): TaskStatus {
   const hasHealthCheck = health !== 'none';
-  if (newVolume === undefined || end.state !== 'failed' || (hasHealthCheck && before.state === 'running')) return end;
-  return { ...end, firstStart: { volume: newVolume, hasHealthCheck } };
+  const isOver = next.state === 'complete' || (hasHealthCheck && before.state === 'running');
+  return newVolume === undefined || next === before || isOver
+    ? next
+    : { ...next, firstStart: { volume: newVolume, hasHealthCheck } };
 }
 
 /** No container that runs or ran: lost when there was one, else still to come. */

@@ -1,5 +1,5 @@
 import { judgeChanges } from '@skep/orchestration';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../testing/stack-world.ts';
 
 const web = (condition) => ({ web: { image: 'web', depends_on: { db: { condition } } } });
@@ -46,4 +46,54 @@ it.each([
   const { world, state } = await afterFailedFirstStart(keys, others, hasHealthCheck);
   expect(world.revisions[0].state).toBe('succeeded');
   expect(state.firstStartWarning).toContain('may be half initialised');
+});
+
+describe('the automatic rollback of a release whose database still initialises its volume', () => {
+  const file = (tag, more) => ({ web: { image: `web:${tag}` }, ...more });
+  const db = server('pg', 'data:/data', { restart: 'always' });
+  async function timedOut(before) {
+    const world = new StackWorld();
+    await world.release(file(1, before));
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => {
+      const state = nextState(task);
+      if (task.spec.container.mounts.length === 0 || state !== 'running') return state;
+      return task.status.state === 'starting' ? undefined : 'starting';
+    };
+    await world.release(file(2, { db }), { seconds: 15, rollbackOnFailure: true });
+    const task = world.store.view.list('task').find(({ status }) => status.state === 'starting');
+    const status = { ...task.status, firstStart: { volume: 'shop_data', hasHealthCheck: true } };
+    world.store.seed({ action: 'update', kind: 'task', object: { ...task, status } });
+    const finish = () =>
+      (world.nextState = (one) => nextState(one) ?? (one.status.state === 'starting' ? 'running' : undefined));
+    await world.pass(180);
+    return { world, finish, task: () => world.store.view.get('task', task.id) };
+  }
+  const CUT_OFF = 'The first start of shop_db was cut off, so "shop_data" may be half initialised.';
+
+  it('restores the others at once, and removes the new service once it is healthy', async () => {
+    const { world, finish, task } = await timedOut();
+    expect([world.service('shop_web').spec.task.container.image, task().desiredState]).toEqual(['web:1', 'running']);
+    finish();
+    await world.pass(60);
+    expect([world.revisions[0].state, world.store.view.byName('service', 'shop_db')]).toEqual(['succeeded', undefined]);
+    expect(world.revisions[1].error).not.toContain(CUT_OFF);
+  });
+
+  it('stops waiting after ten minutes, and says so', async () => {
+    const { world } = await timedOut();
+    await world.pass(600);
+    expect([world.revisions[0].state, world.revisions[1].error]).toEqual([
+      'succeeded',
+      expect.stringContaining(CUT_OFF),
+    ]);
+  });
+
+  it('does not wait for a service that has a version to return to', async () => {
+    const { world } = await timedOut({ db: { image: 'pg' } });
+    expect([world.revisions[0].state, world.revisions[1].error]).toEqual([
+      'succeeded',
+      expect.stringContaining(CUT_OFF),
+    ]);
+  });
 });

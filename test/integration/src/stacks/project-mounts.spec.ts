@@ -196,6 +196,20 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     );
   });
 
+  it('let the first task on an empty host path initialise it, whatever its health check says', async () => {
+    write({
+      'init.yaml': `x-app: &app ${APP}
+services:
+  db:
+    <<: *app
+    volumes: ["${root}/init:/d"]
+    healthcheck: { test: "echo >>/tmp/checks; [ $$(wc -l </tmp/checks) -gt 4 ]", interval: 500ms, retries: 1 }`,
+    });
+    await deploy('-c init.yaml init', { user: 'boss' });
+    expect(await must('service', 'ps', 'init_db')).not.toContain('Failed');
+    await must('stack', 'rm', 'init');
+  });
+
   it("give a new pre_start step its replicas' host path, or refuse it", async () => {
     const line = (scale, steps = '') => {
       const service = `{ <<: *app, scale: ${scale}, volumes: ["${root}/steps:/d"], pre_start: [${steps}] }`;

@@ -86,7 +86,7 @@ export function busyNotice(terminal: Terminal): (other: StackRevision, migration
     const notice =
       migration === undefined
         ? `Waiting for the ${cause} of ${stack}${user === '' ? '' : ` by ${user}`} to end.`
-        : `Waiting for the migration ${migration} to end. If it hangs, run "swarmctl service rm ${migration}".`;
+        : `Waiting for ${migration}, which is changing data. If it hangs, run "swarmctl service rm ${migration}".`;
     printLine(terminal.err, notice);
   };
 }

@@ -26,8 +26,8 @@ export function findFirstStartFailure(
     .flatMap(({ spec }) => resolveDependencies(spec))
     .some(({ service, condition }) => service === task.serviceName && condition === 'healthy');
   const text =
-    `the first task on the new volume "${volume}" failed, so the volume may be half initialised. To start from an ` +
-    `empty one, remove the service, and run "swarmctl volume rm ${volume}"`;
+    `the first task on the new volume "${volume}" failed, so the volume may be half initialised. To start again, ` +
+    `remove the service, and ${volume.startsWith('/') ? 'empty that folder' : `run "swarmctl volume rm ${volume}"`}`;
   const fails = hasHealthCheck && !change.unchanged && (isHealthAwaited || change.withoutRestartPolicy === true);
   return fails ? { text, failure: { failure: 'given-up', message: text } } : { text };
 }

@@ -1,20 +1,28 @@
-import type { Service } from '@skep/contracts';
-import { isMigration } from '@skep/objects';
+import type { Service, Task } from '@skep/contracts';
+import { formerVersions, isMigration } from '@skep/objects';
 import { hasCompleted, runningMigrationOf } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
 import { servicesOfStack } from './revision-content.ts';
 import type { RevisionHistory } from './revision-history.ts';
 
 /** A migration that has run for longer may hang, and must not block its own correction. */
 const MIGRATION_PROTECTED_MS = 10 * 60_000;
 
-/** The running migrations, which a deploy and an automatic rollback wait for. */
-export function protectedMigrations({ view, stack, timeline }: RevisionHistory): readonly Service[] {
+/** A deploy waits for running migrations. An automatic rollback also waits while a new service fills its volume. */
+export function protectedMigrations({ view, stack, timeline, newest }: RevisionHistory): readonly Service[] {
   const nowMs = timeline.nowMs();
+  const isUndoing = newest?.state === 'applying' && newest.cause === 'rollback' && newest.user === '';
   return servicesOfStack(view, stack).filter((service) => {
-    const task = runningMigrationOf(view, service);
+    const isNew = isUndoing && formerVersions(service).length === 0;
+    const task = runningMigrationOf(view, service) ?? (isNew ? firstStartOf(view, service) : undefined);
     const status = task && timeline.convert(task).status;
     return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
   });
+}
+
+/** The task that may be initialising a new volume. */
+export function firstStartOf(view: StoreView, { id }: Service): Task | undefined {
+  return view.tasksOfService(id).find(({ status }) => status.state === 'starting' && status.firstStart);
 }
 
 /** An automatic rollback restores their dependents first, and that must not end what protects a migration. */

@@ -25,12 +25,14 @@ import {
   areSameServices,
   byName,
   contentOf,
+  nameOf,
   type RecordedService,
   servicesOfStack,
   withRestartsOf,
 } from './revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { computePartialUndo } from './partial-undo.ts';
+import { firstStartOf } from './protected-migrations.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
@@ -138,14 +140,17 @@ export function describeUnfinishedRuns(
   steps: RestoreSteps,
   awaited: readonly string[],
 ): readonly string[] {
-  return unfinishedRunsOf(view, steps)
-    .filter((name) => !awaited.includes(name))
-    .map((name) => {
-      const host = silentHostOf(view, name);
-      return host === undefined
-        ? `The run of ${name} did not finish, and may have left work half done.`
-        : `${name} may still be running on node ${host}, which is down.`;
-    });
+  const unfinished = unfinishedRunsOf(view, steps);
+  const names = new Set([...steps.removed, ...steps.restored].map(nameOf).filter((name) => !awaited.includes(name)));
+  return [...names].flatMap((name) => {
+    const [service, host] = [view.byName('service', name), silentHostOf(view, name)];
+    const volume = service && firstStartOf(view, service)?.status.firstStart?.volume;
+    if (volume !== undefined) return `The first start of ${name} was cut off, so "${volume}" may be half initialised.`;
+    if (!unfinished.includes(name)) return [];
+    return host === undefined
+      ? `The run of ${name} did not finish, and may have left work half done.`
+      : `${name} may still be running on node ${host}, which is down.`;
+  });
 }
 
 /**

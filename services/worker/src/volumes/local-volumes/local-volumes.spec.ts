@@ -94,10 +94,11 @@ describe('the first task on a new volume', () => {
     world.engine.setHealth(name, state);
     await world.clock.advance(1_000);
   };
+  const firstStartOf = (world) => world.executor.allTasks().find(({ id }) => id === 't1').status.firstStart;
   const firstStartAfterExit = async (world) => {
     world.engine.exit('web.1.t1', 3);
     await world.clock.advance(1_000);
-    return world.executor.allTasks().find(({ id }) => id === 't1').status.firstStart;
+    return firstStartOf(world);
   };
 
   it('is not stopped for its health check until it has been healthy, also by a restarted worker', async () => {
@@ -107,8 +108,9 @@ describe('the first task on a new volume', () => {
     await world.restart();
     await world.clock.advance(60_000);
     expect(world.state('t1')).toBe('starting: task: unhealthy container: no response');
+    expect(firstStartOf(world)).toEqual({ volume: 'data', hasHealthCheck: true });
     await turn(world, 'healthy');
-    expect(world.state('t1')).toBe('running');
+    expect([world.state('t1'), firstStartOf(world)]).toEqual(['running', undefined]);
     await turn(world, 'unhealthy');
     expect(world.engine.statusOf('web.1.t1')).toBe('exited');
   });

@@ -5,7 +5,7 @@ import { type Clock, type ContainerCreation, type ContainerEngine, EngineError }
 /** How often a waiting step checks its condition, which is in this process's memory. */
 const WAIT_POLL_MS = 50;
 
-/** On the container that is the first to use a volume: that volume's name. */
+/** On the container that is the first to use a volume or an empty host path: its name or path. */
 export const NEW_VOLUME_LABEL = 'com.skep.new-volume';
 
 export interface StoppingTask {

@@ -29,6 +29,7 @@ import {
   type MountedFile,
   type Runnable,
 } from '@skep/ports';
+import { NEW_VOLUME_LABEL } from '../local-volumes/local-volumes.ts';
 import type { MountHooks } from '../mount-hooks.ts';
 import { type AnonymousVolumeDependencies, removeKeptVolumes, withKeptVolumes } from './anonymous-volumes.ts';
 import { FileStore } from './file-store.ts';
@@ -47,7 +48,7 @@ const USERS_MAX = 200;
 const LINKS_LABEL = 'com.skep.file-links';
 
 export interface ProjectMountsDependencies extends AnonymousVolumeDependencies {
-  readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'containerRoot'>;
+  readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'inspectVolume' | 'containerRoot'>;
   readonly directory: string;
   readonly clusterId: string;
   readonly fetchFiles: (request: FetchFilesRequest, signal: AbortSignal) => Promise<void>;
@@ -223,7 +224,8 @@ export class ProjectMounts implements MountHooks, Runnable {
         continue;
       }
       if (project?.filesId) await this.store.unpack(project, await engine.containerRoot(signal));
-      if (project && mount.createSource && !readOnly) await this.createHostFolder(mount.source, user, signal);
+      if (project && !readOnly && (await this.prepareHostFolder(mount, user, signal)))
+        labels[NEW_VOLUME_LABEL] ??= mount.source;
       if (project?.pin) {
         await local.json({ method: 'POST', path: '/volumes/create', json: hostVolumeOf(project), signal });
         labels[hostPinLabelOf(project.pin.volume)] = '';
@@ -247,11 +249,19 @@ export class ProjectMounts implements MountHooks, Runnable {
     return { ...creation, labels, files, heldVolumes, spec: { ...spec, mounts } };
   }
 
-  /** Creates a bind mount's folder for the container's user. The engine would create it writable only by root. */
-  private async createHostFolder(source: string, user: FileOwner, signal: AbortSignal): Promise<void> {
-    if (user.uid === 0 || source.includes(':')) return;
-    const binds = [{ source, target: `${SHELL_DIRECTORY}/folder`, isCreated: true }];
-    await withShell(this.parts.local, { binds }, signal, (shell) => shell(claimScript('folder', user)));
+  /**
+   * Creates a writable bind mount's folder for the container's user, because the engine would create it for root.
+   * Resolves with whether the node's first use of a pinned path finds it empty.
+   */
+  private async prepareHostFolder(mount: Mount, user: FileOwner, signal: AbortSignal): Promise<boolean> {
+    const { source, project, createSource: isCreated = false } = mount;
+    const isFirstUse =
+      project?.pin && (await this.parts.engine.inspectVolume(project.pin.volume, signal)) === undefined;
+    const claims = isCreated && user.uid !== 0;
+    if (!(claims || isFirstUse) || source.includes(':')) return false;
+    const binds = [{ source, target: `${SHELL_DIRECTORY}/folder`, isCreated, optional: true }];
+    const script = `${claims ? claimScript('folder', user) : ''}\nfind . -path ./folder -prune -type d -empty`;
+    return (await withShell(this.parts.local, { binds }, signal, (shell) => shell(script))) !== '' && !!isFirstUse;
   }
 
   /** The path to mount for sent files. A subpath must be a regular file, since the engine would follow a link. */
