@@ -59,7 +59,7 @@ describe('what releases print', () => {
 
   it('shows backup policies and every warning at first', async () => {
     await commit(1);
-    expect((await plan()).stdout).toMatch(/\+ volumes.media.x-backup.schedule: 0 3 [^]*Runs once.*: shop_migrate\n/);
+    expect((await plan()).stdout).toMatch(/\+ volumes.media.x-backup.schedule: 0 3 [^]*Runs once: shop_migrate \(/);
     expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringMatching(/unused is not[^]*is pinned/) });
   });
 
