@@ -208,6 +208,7 @@ function backupEntries(policy: VolumeBackupPolicy, { short }: Place): readonly E
     schedule: schedule?.cron ?? '',
     time_zone: (schedule ?? verification?.schedule)?.timeZone ?? '',
     method: policy.method,
+    database: policy.database ?? '',
     dump: writeShellCommand(policy.dumpCommand),
     restore: writeShellCommand(policy.restoreCommand),
     keep: keep.map(([period, count]) => `${period} ${count}`).join(', '),

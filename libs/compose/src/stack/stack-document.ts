@@ -88,6 +88,7 @@ export interface BackupDocument {
   readonly time_zone?: string;
   readonly keep?: Partial<BackupRetention>;
   readonly method?: BackupMethod;
+  readonly database?: string;
   readonly service?: string;
   readonly dump?: string | readonly string[];
   readonly restore?: string | readonly string[];

@@ -1,6 +1,6 @@
 // Every key of the Compose specification. A key is supported unless it is marked as ignored or refused. Validation,
 // warnings and the reference page all come from these tables.
-import { BACKUP_METHODS } from '@skep/objects';
+import { BACKUP_DATABASES, BACKUP_METHODS } from '@skep/objects';
 import {
   accepted,
   choice,
@@ -140,7 +140,8 @@ const backup: Schema = {
     schedule: ['When backups are taken (default: only on request)', text('a cron expression such as "0 3 * * *"')],
     time_zone: ['Time zone of the schedules (default UTC)', text('an IANA time zone such as Europe/Berlin')],
     keep: ['Backups to retain (default: last 3, daily 7, weekly 4, monthly 6)', retention],
-    method: ['How a backup is taken (default: dump if there is a dump command, else stop)', choice(...BACKUP_METHODS)],
+    database: ['Built-in recipe, in place of dump and restore', choice(...BACKUP_DATABASES)],
+    method: ['How a backup is taken (default: dump with database or dump, else pause)', choice(...BACKUP_METHODS)],
     service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
     dump: ['Command that writes a dump to its standard output', backupCommand],
     restore: ['Command that loads a dump from its standard input', backupCommand],

@@ -11,15 +11,13 @@ import type { BackupDocument, NormalResource } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
 
 const KEY = 'x-backup';
-/** A script that passes a pipeline to another shell, where the managers cannot see a command's failure. */
-const NESTED_PIPE = /\b(?:(?:ba|da|a)?sh|su)(?: [\w-]+){0,4} -[a-z]{0,4}c (['"])(?:(?!\1)[^|]|\|\|)*\|(?!\|)/;
-/** Nor can they see into a script file. */
-const SCRIPT_FILE = /(^|[\s/])[\w.-]+\.(ba)?sh($|\s)/;
+const UNKNOWN_PASSWORD = /^(MYSQL|MARIADB)_(RANDOM_ROOT_PASSWORD|ROOT_PASSWORD_HASH)(_FILE)?=./;
 
 /** The keys that the fields of a policy come from. */
 const ORIGINS: Readonly<Record<string, DocumentPath>> = {
   'schedule.cron': ['schedule'],
   'schedule.timeZone': ['time_zone'],
+  database: ['database'],
   dumpCommand: ['dump'],
   restoreCommand: ['restore'],
   'verification.schedule.cron': ['verify'],
@@ -48,42 +46,19 @@ export function withBackupPolicies(
     const key = chooseService(specs, name, document, report);
     const spec = key === undefined ? undefined : result.get(key);
     if (key === undefined || spec === undefined) continue;
+    if (policy.database !== undefined && spec.task.container.env.some((one) => UNKNOWN_PASSWORD.test(one))) {
+      const remedy = 'Give the root password in its variable, or remove database, so that the files are backed up.';
+      report.problem([KEY, 'database'], `the recipe cannot log in with a random or hashed root password. ${remedy}`);
+    }
     result.set(key, { ...spec, backups: { items: [...(spec.backups?.items ?? []), policy] } });
   }
   return result;
 }
 
 export function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
-  const { schedule, verify, time_zone: timeZone, dump, restore, check } = document;
+  const { schedule, verify, time_zone: timeZone, database, dump, restore, check } = document;
   if ((schedule ?? verify) === undefined && timeZone !== undefined) {
     report.ignore([KEY, 'time_zone'], 'There is no schedule');
-  }
-  for (const [key, command] of Object.entries({ dump, restore, check })) {
-    if (typeof command !== 'string' || !NESTED_PIPE.test(command) || command.includes('pipefail')) continue;
-    const problem = 'passes a pipe to another shell, which hides the failure of every command but the last';
-    report.warn([KEY, key], `${problem}. Move the pipe out of the quotes.`);
-  }
-  const dumper = [dump ?? []].flat().join(' ');
-  if (check === undefined && SCRIPT_FILE.test(dumper)) {
-    const problem = 'runs a script, which can exit with 0 after a failure inside it';
-    report.warn([KEY, 'dump'], `${problem}. Set its options errexit and pipefail, and add a check command.`);
-  }
-  const loader = [restore ?? []].flat().join(' ');
-  // A dump of a whole cluster always has an error, because it creates the role that loads it.
-  const isWholeCluster = dumper.includes('pg_dumpall');
-  if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader) && !isWholeCluster) {
-    const hasFailingDrops = /pg_dump.* (--clean|-c)\b/.test(dumper) && !dumper.includes('--if-exists');
-    const remedy = hasFailingDrops
-      ? 'Add "--if-exists" to pg_dump, and after the next backup, "-v ON_ERROR_STOP=1" to psql.'
-      : 'Add "-v ON_ERROR_STOP=1".';
-    report.warn([KEY, 'restore'], `runs psql, which exits with 0 after errors in a dump. ${remedy}`);
-  }
-  if (/\bmongorestore\b.* --quiet\b/.test(loader) && !loader.includes('--stopOnError')) {
-    report.warn([KEY, 'restore'], 'runs mongorestore with --quiet, which hides lost documents. Add "--stopOnError".');
-  }
-  const [, forced] = /\b(mysql|mariadb)\b[^\n;|]*\s(--force|-[vsBNt]*f[vsBNt]*)\b/.exec(loader) ?? [];
-  if (forced !== undefined) {
-    report.warn([KEY, 'restore'], `runs ${forced} with --force, which exits with 0 after errors in a dump. Remove it.`);
   }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };
@@ -91,7 +66,8 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   const isVerified = verify !== undefined || checkCommand.length > 0;
   const policy: VolumeBackupPolicy = {
     volume,
-    method: document.method ?? (dump === undefined ? 'stop' : 'dump'),
+    method: document.method ?? ((database ?? dump) === undefined ? 'pause' : 'dump'),
+    ...(database !== undefined && { database }),
     ...scheduleOf(schedule),
     retention: toBackupRetention(document.keep),
     dumpCommand: toCommand(dump),
@@ -117,9 +93,10 @@ function toCommand(given: string | readonly string[] | undefined): readonly stri
 function chooseService(
   specs: ReadonlyMap<string, ServiceSpec>,
   volume: string,
-  { service, dump, check }: BackupDocument,
+  document: BackupDocument,
   report: Report,
 ): string | undefined {
+  const { service } = document;
   const refuse = (path: DocumentPath, text: string): undefined => void report.problem([KEY, ...path], text);
   const mounts = [...specs].flatMap(([key, spec]) =>
     spec.task.container.mounts
@@ -146,9 +123,7 @@ function chooseService(
     return refuse(['service'], invalidValue(service, `a service that mounts the volume: ${keysOf(users).join(', ')}`));
   }
   const candidates = keysOf(claimants.length > 0 ? claimants : users);
-  if ((dump ?? check) === undefined || candidates.length === 1) return candidates[0];
-  return refuse(
-    [dump === undefined ? 'check' : 'dump'],
-    `several services could run it. Set service to one of ${candidates.join(', ')}.`,
-  );
+  const key = (['database', 'dump', 'check'] as const).find((one) => document[one] !== undefined);
+  if (key === undefined || candidates.length === 1) return candidates[0];
+  return refuse([key], `several services could run it. Set service to one of ${candidates.join(', ')}.`);
 }

@@ -127,6 +127,8 @@ export interface VolumeBackupPolicy {
   readonly restoreCommand: readonly string[];
   /** Unset if there is neither a schedule nor a check. */
   readonly verification?: VerificationPolicy;
+  /** A built-in recipe in place of both commands: postgres, mariadb or mysql. It also adds a check. */
+  readonly database?: string;
 }
 
 /** A volume's own record of its policy, which outlives the service that declared it. */
@@ -297,7 +299,7 @@ export interface BackUpArtifactsResponse {
 
 export interface BackUpVolumeRequest {
   readonly name: string;
-  /** Default: that of the volume's policy, or else stop. */
+  /** Default: that of the volume's policy, or else pause. */
   readonly method?: BackupMethod;
   /** Accepts an empty volume although its previous backup had files. */
   readonly allowEmpty: boolean;
@@ -333,7 +335,7 @@ export interface RestoreVolumeRequest {
   readonly node: string;
   /** The volume that the snapshot was taken of. Default: `name`. */
   readonly source: string;
-  /** Accepts that the restore command loses a part of a dump, if it exits with 0. The operation's notes name the loss. */
+  /** Accepts a database's errors from a restore command that exits with 0, and a failed check. The notes name them. */
   readonly allowIncomplete?: boolean;
 }
 

@@ -5605,6 +5605,13 @@ export const descriptor = {
        }
       },
       "VolumeBackupPolicy": {
+       "oneofs": {
+        "_database": {
+         "oneof": [
+          "database"
+         ]
+        }
+       },
        "fields": {
         "volume": {
          "type": "string",
@@ -5636,6 +5643,13 @@ export const descriptor = {
         "verification": {
          "type": "VerificationPolicy",
          "id": 7
+        },
+        "database": {
+         "type": "string",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

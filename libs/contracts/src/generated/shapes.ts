@@ -314,7 +314,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   BackupScheduleStatus: {"fields":[{"field":"schedule","holder":"one","message":"BackupSchedule","required":true}]},
   BackupRetention: {"fields":[]},
   VolumeBackupPolicies: {"fields":[{"field":"items","holder":"list","message":"VolumeBackupPolicy","required":false}]},
-  VolumeBackupPolicy: {"fields":[{"field":"method","holder":"one","enum":"BackupMethod","required":true},{"field":"schedule","holder":"one","message":"BackupSchedule","required":false},{"field":"retention","holder":"one","message":"BackupRetention","required":true},{"field":"verification","holder":"one","message":"VerificationPolicy","required":false}]},
+  VolumeBackupPolicy: {"fields":[{"field":"method","holder":"one","enum":"BackupMethod","required":true},{"field":"schedule","holder":"one","message":"BackupSchedule","required":false},{"field":"retention","holder":"one","message":"BackupRetention","required":true},{"field":"verification","holder":"one","message":"VerificationPolicy","required":false},{"field":"database","holder":"one","optional":true}]},
   StoredBackupPolicy: {"fields":[{"field":"policy","holder":"one","message":"VolumeBackupPolicy","required":true}]},
   FoundBackups: {"fields":[{"field":"takenAtMs","holder":"one","optional":true}]},
   VerificationPolicy: {"fields":[{"field":"schedule","holder":"one","message":"BackupSchedule","required":false}]},

@@ -139,7 +139,8 @@ function serviceDenial(question: Question, service: Service, before: Service | u
 function backupCommandDenial(question: Question, service: Service, before: Service): string | undefined {
   const commandsOf = ({ backups }: ServiceSpec): readonly string[] =>
     (backups?.items ?? [])
-      .flatMap(({ dumpCommand, restoreCommand, verification }) => [
+      .flatMap(({ database, dumpCommand, restoreCommand, verification }) => [
+        database ?? [],
         dumpCommand,
         restoreCommand,
         verification?.checkCommand ?? [],

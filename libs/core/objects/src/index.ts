@@ -246,7 +246,10 @@ export {
   volumeScopeOf,
 } from './volumes/local-volumes.ts';
 export {
+  BACKUP_DATABASES,
   BACKUP_METHODS,
+  type BackupDatabase,
+  isBackupDatabase,
   RETENTION_PERIODS,
   toBackupRetention,
   validateBackupPolicy,

@@ -6,7 +6,7 @@ import type { Cluster } from '@skep/contracts';
  * the leader raises it (see computeFeatureLevel).
  *
  * 12. The messages of stored updates and volume operations have fields for their reasons and for what they quote. Also
- *     `runOnce`, `checkPath`, `firstStart`, `withoutRestartPolicy` and `healthyBefore`.
+ *     `runOnce`, `checkPath`, `firstStart`, `withoutRestartPolicy`, `healthyBefore` and a backup policy's `database`.
  */
 export const FEATURE_LEVEL_SUPPORTED = 12;
 

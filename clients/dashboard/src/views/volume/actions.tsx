@@ -42,7 +42,7 @@ export function BackUpAction({ volume: { name }, onStarted }: Props): VNode {
       <label>
         Method
         <select name="method">
-          <option value="">As in its x-backup, or else stop</option>
+          <option value="">As in its x-backup, or else pause</option>
           <option value="stop">stop: its services stop briefly</option>
           <option value="pause">pause: its services are frozen</option>
           <option value="live">live: not safe for a database</option>

@@ -30,15 +30,15 @@ function addBackup(parent: Command, terminal: Terminal): void {
     .command('backup')
     .description("Back up a pinned volume to the cluster's repository, and print the snapshot's ID")
     .argument('<volume>', 'Volume name')
-    .option('--method <method>', "stop, pause, live or dump (default: that of the volume's x-backup, or stop)")
-    .option('--allow-empty', 'Accept an empty volume or a tiny dump although the previous backup had data')
+    .option('--method <method>', "stop, pause, live or dump (default: that of the volume's x-backup, or pause)")
+    .option('--allow-empty', 'Accept an empty volume although the previous backup had data')
     .option('-d, --detach', 'Exit without waiting for the backup')
     .option('-q, --quiet', 'Do not show progress');
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-The method stop copies the volume while its services run, and stops them to copy what has changed.
+pause and stop copy the volume while its services run, and freeze or stop them to copy what has changed.
 The volume's node needs restic. Exits with 3 if the backup was taken, but a service is not healthy afterwards.
 
 Examples:

@@ -71,7 +71,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     .option('--node <node>', "Node to restore on (default: the volume's node, or another if that is unavailable)")
     .option('--snapshot <id>', 'Backup to restore (default: the latest)')
     .option('--from <volume>', 'Restore a backup of another volume')
-    .option('--allow-incomplete', 'Restore a dump although its restore command loses a part of it')
+    .option('--allow-incomplete', 'Restore despite errors in the load of a dump, or a failed check')
     .option('--undo', 'Swap back the data that the latest restore replaced')
     .option('--force', 'With --undo: undo the last successful restore, although a later one has failed')
     .option('--lost-node <node>', 'Restore every volume that is pinned to this down or removed node')

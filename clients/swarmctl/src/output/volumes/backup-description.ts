@@ -22,7 +22,8 @@ export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
 export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
   return backups?.items
     .map(
-      (one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`,
+      (one) =>
+        `${one.volume}: ${one.method}${one.database ? ` of ${one.database}` : ''}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`,
     )
     .join('; ');
 }

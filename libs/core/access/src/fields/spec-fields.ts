@@ -246,7 +246,7 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
     fields: {
       items: {
         fields: {
-          ...open('volume', 'method'),
+          ...open('volume', 'method', 'database'),
           schedule: { fields: open('cron', 'timeZone') },
           retention: { fields: open('last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly') },
           dumpCommand: HIDDEN_COMMAND,

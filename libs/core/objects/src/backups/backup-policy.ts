@@ -4,6 +4,9 @@ import { pinningOf } from '../volumes/local-volumes.ts';
 import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
 
 export const BACKUP_METHODS = ['stop', 'pause', 'live', 'dump'] as const;
+/** Those that have a built-in recipe. */
+export const BACKUP_DATABASES = ['postgres', 'mariadb', 'mysql'] as const;
+export type BackupDatabase = (typeof BACKUP_DATABASES)[number];
 export const RETENTION_PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
 
 const NO_RETENTION: BackupRetention = { last: 0, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
@@ -11,6 +14,10 @@ const DEFAULT_BACKUP_RETENTION: BackupRetention = { ...NO_RETENTION, last: 3, da
 
 /** Every backup lists the volume's snapshots. */
 const KEPT_COUNT_MAX = 1_000;
+
+export function isBackupDatabase(name: string | undefined): name is BackupDatabase {
+  return BACKUP_DATABASES.some((one) => one === name);
+}
 
 /** Periods that are not named keep nothing. */
 export function toBackupRetention(counts: Partial<BackupRetention> | undefined): BackupRetention {
@@ -47,10 +54,15 @@ export function validateStateBackups({ schedule, retention }: StateBackups): rea
 }
 
 function checkBackupPolicy(list: ProblemList, prefix: string, policy: VolumeBackupPolicy): void {
-  const { method, schedule, retention, dumpCommand, restoreCommand, verification } = policy;
+  const { method, schedule, retention, database, dumpCommand, restoreCommand, verification } = policy;
   if (schedule !== undefined) checkBackupSchedule(list, `${prefix}schedule`, schedule);
   checkBackupRetention(list, `${prefix}retention`, retention);
-  const needsDump = method === 'dump' || restoreCommand.length > 0;
+  if (database !== undefined) {
+    list.check(isBackupDatabase(database), `${prefix}database`, database, `one of ${BACKUP_DATABASES.join(', ')}`);
+    const isAlone = dumpCommand.length + restoreCommand.length === 0;
+    list.check(isAlone, `${prefix}database`, database, 'either this, or your own dump and restore commands');
+  }
+  const needsDump = database === undefined && (method === 'dump' || restoreCommand.length > 0);
   list.check(!needsDump || dumpCommand.length > 0, `${prefix}dumpCommand`, '', 'a command that prints the dump');
   if (verification?.schedule !== undefined) {
     checkBackupSchedule(list, `${prefix}verification.schedule`, verification.schedule);

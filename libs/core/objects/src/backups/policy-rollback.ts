@@ -38,14 +38,18 @@ export function withLatestPolicies(
   return restored.map((spec) => withPolicies(spec, inherited.get(spec) ?? [], states[0] ?? []));
 }
 
-/** The policy with the commands of another, or with none. Without a dump command, backups stop the service. */
-export function withCommandsOf(policy: VolumeBackupPolicy, other: VolumeBackupPolicy | undefined): VolumeBackupPolicy {
+/** The policy with the commands or the recipe of another, or with none. Without a dump, backups pause the service. */
+export function withCommandsOf(
+  { database: _, ...policy }: VolumeBackupPolicy,
+  other: VolumeBackupPolicy | undefined,
+): VolumeBackupPolicy {
   const { verification, method } = policy;
-  const { dumpCommand = [], restoreCommand = [] } = other ?? {};
+  const { database, dumpCommand = [], restoreCommand = [] } = other ?? {};
   const checkCommand = other?.verification?.checkCommand ?? [];
   return {
     ...policy,
-    method: method === 'dump' && dumpCommand.length === 0 ? 'stop' : method,
+    method: method === 'dump' && database === undefined && dumpCommand.length === 0 ? 'pause' : method,
+    ...(database !== undefined && { database }),
     dumpCommand,
     restoreCommand,
     ...(verification && { verification: { ...verification, checkCommand } }),

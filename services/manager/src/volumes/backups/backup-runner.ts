@@ -24,8 +24,8 @@ import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
 import { UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
 import { dumpOutput, findDumpTask } from './dump-output.ts';
-import { hasShrunkToStub } from './empty-dump.ts';
 import { unpauseUsers, whilePaused } from './paused-containers.ts';
+import { commandsOf } from './recipes/policy-commands.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { openRepository, savedAtMs, vanished } from './restic/opening.ts';
 import { resticOf } from './restic/operation-restic.ts';
@@ -231,25 +231,20 @@ async function saveDump(
   writer: SnapshotWriter,
   [part]: readonly Part[],
 ): Promise<{ readonly draft: Draft; readonly isFormatKnown: boolean }> {
-  const { volume, latest, optionsFor } = mustExist(part, "the backup's volume");
+  const { volume, optionsFor } = mustExist(part, "the backup's volume");
   const found = policyOf(run.view, volume);
-  if (found === undefined || found.policy.dumpCommand.length === 0) {
+  const { dump } = commandsOf(found?.policy);
+  if (found === undefined || dump.length === 0) {
     throw new OperationFailure("The volume's dump command has been removed. Try again with another method.");
   }
   const task = await findDumpTask(run, volume, found);
-  const { dumpCommand } = found.policy;
   await run.save({ phase: 'dumping' });
   let isFormatKnown = true;
   async function* produce(signal: AbortSignal): AsyncGenerator<Buffer> {
-    isFormatKnown = (yield* dumpOutput(run, task, dumpCommand, signal)) !== 'unknown';
+    isFormatKnown = (yield* dumpOutput(run, task, dump, signal)) !== 'unknown';
   }
   const draft = await writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
-  const isChecked = latest?.method === 'dump' && !BACKUP_STATE.read(run.operation).allowsEmpty;
-  if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return { draft, isFormatKnown };
-  throw new OperationFailure(
-    `The dump of volume "${volume}" has only ${draft.sizeBytes} bytes, and the previous one had ${latest.sizeBytes}. ` +
-      `Check the dump command. If the data is meant to be gone, run "swarmctl volume backup --allow-empty ${volume}".`,
-  );
+  return { draft, isFormatKnown };
 }
 
 /** A first pass uploads most of the data while the users still run. */

@@ -13,6 +13,7 @@ import {
 } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { commandsOf } from './recipes/policy-commands.ts';
 import { policyOf } from './volume-policies.ts';
 
 /** The other volumes that the volume's writers write to, in the same slot. Sorted. */
@@ -44,7 +45,7 @@ export function backupSetOf(view: StoreView, pin: VolumePin, method: BackupMetho
   const others = companionsOf(view, pin.id)
     .flatMap((name) => view.get('pin', name) ?? [])
     .filter((other) => other.nodeId === pin.nodeId && other.stack === pin.stack && other.created === true)
-    .filter((other) => isPlain(view, other) && isStopping(policyOf(view, other.id)?.policy.method ?? 'stop'));
+    .filter((other) => isPlain(view, other) && isStopping(policyOf(view, other.id)?.policy.method ?? 'pause'));
   return [pin, ...others];
 }
 
@@ -57,9 +58,10 @@ export function methodOfSet(view: StoreView, set: readonly VolumePin[], method: 
 export function dumpCompanionsOf(view: StoreView, name: string): readonly string[] {
   const own = policyOf(view, name);
   if (own === undefined) return [];
+  const { restore } = commandsOf(own.policy);
   return companionsOf(view, name).filter((other) => {
     const found = policyOf(view, other);
-    return found?.service.id === own.service.id && deepEqual(found.policy.restoreCommand, own.policy.restoreCommand);
+    return found?.service.id === own.service.id && deepEqual(commandsOf(found.policy).restore, restore);
   });
 }
 

@@ -1,8 +1,8 @@
-// Reads a compressed dump while it is being saved or loaded.
+// Reads a compressed dump while it is being saved.
 import { spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { createGunzip, createInflate, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
+import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
 
 const MAGIC_BYTES = 4;
 const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
@@ -53,8 +53,6 @@ function decompressorFor(head: Buffer, onText: OnText): Decompressor {
   if (magic.startsWith('1f8b')) return gzipMembers(onText);
   // pzstd begins with a skippable frame.
   if (magic === '28b52ffd' || magic === '502a4d18') return zstdFrames(onText);
-  // Inside an archive of pg_dump.
-  if (/^78(01|5e|9c|da)/.test(magic)) return inflating(createInflate(), onText);
   if (magic === 'fd377a58') return running('xz', [XZ_MEMORY_LIMIT], onText);
   if (/^425a683[1-9]/.test(magic)) return running('bzip2', [], onText);
   if (magic === '04224d18') return running('lz4', [], onText);

@@ -1,7 +1,5 @@
 // Finds a dump that was cut off without any error, as when its tool is killed inside a script's pipe.
 import { decompressing } from './decompressors.ts';
-import { MONGO_MAGIC } from './inventory/mongo-archive.ts';
-import { POSTGRES_MAGIC } from './inventory/postgres-archive.ts';
 
 /** What each dump prints first and last. MySQL's are statements, because scripts often drop its dated last comment. */
 const FRAMES = [
@@ -26,9 +24,9 @@ const PREAMBLE_MAX = 4_096;
 /** How binary dumps begin, and how each of their blocks ends. */
 const ARCHIVES = [
   // mongodump: a document's last byte, and a terminator
-  { magic: MONGO_MAGIC, terminator: '\0\xff\xff\xff\xff' },
+  { magic: '\x6d\xe2\x99\x81', terminator: '\0\xff\xff\xff\xff' },
   // pg_dump -Fc: a length of 0, with its sign
-  { magic: POSTGRES_MAGIC, terminator: '\0\0\0\0\0' },
+  { magic: 'PGDMP', terminator: '\0\0\0\0\0' },
 ] as const;
 /** pg_restore ignores a message that a script prints after the archive. */
 const CLOSING_MESSAGE = /[ -~][ -~\n]*\n$/;

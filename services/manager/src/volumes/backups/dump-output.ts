@@ -3,12 +3,12 @@ import { fullTaskName } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
-import { FailureReports } from './ignored-failures.ts';
-import { toDataCommand } from './policy-command.ts';
+import { pipeHintFor, withPipefail } from './pipefail.ts';
+import { commandsOf } from './recipes/policy-commands.ts';
 import { type DumpEnd, DumpEndCheck } from './dump-end-check.ts';
-import { OUT_OF_MEMORY_CODE, TrailedCommand } from './trailed-command.ts';
+import { TrailedCommand } from './trailed-command.ts';
+import { whyNotReady } from './task-commands.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
 
@@ -18,29 +18,28 @@ const TASK_POLL_MS = 250;
 /** The engine's exit codes for a program that it could not start. */
 const NOT_STARTED: readonly (number | undefined)[] = [126, 127];
 
-export class DumpFailure extends OperationFailure {
-  /** Continues "The dump command". */
-  readonly problem: string;
-
-  constructor(task: Task, problem: string, remedy: string) {
-    super(`The dump command in task ${fullTaskName(task)} ${problem}. ${remedy}`);
-    this.problem = problem;
-  }
-}
-
-/** A running task of the service that has the volume. */
-export async function findDumpTask(run: OperationRun, volume: string, { service }: ServicePolicy): Promise<Task> {
+/** A running task of the service that has the volume, once its recipe finds it ready. */
+export async function findDumpTask(
+  run: OperationRun,
+  volume: string,
+  { service, policy }: ServicePolicy,
+): Promise<Task> {
   const find = (): Task | undefined =>
     tasksMounting(run.view, volume, run.operation.sourceNodeId).find(
       (task) => task.serviceId === service.id && task.status.state === 'running' && task.desiredState === 'running',
     );
   await run.waitUntil(() => find() !== undefined, TASK_WAIT_MS_MAX, TASK_POLL_MS);
   const task = find();
-  if (task !== undefined) return task;
-  throw new OperationFailure(
-    `The service "${service.spec.annotations.name}" has no running task for the dump command. ` +
-      `Start it, or run "swarmctl volume backup --method stop ${volume}".`,
-  );
+  if (task === undefined) {
+    throw new OperationFailure(
+      `The service "${service.spec.annotations.name}" has no running task for the dump command. ` +
+        `Start it, or run "swarmctl volume backup --method stop ${volume}".`,
+    );
+  }
+  const { recipe } = commandsOf(policy);
+  const problem = recipe && (await whyNotReady(run, task, recipe, TASK_WAIT_MS_MAX));
+  if (problem === undefined) return task;
+  throw new OperationFailure(`The database in task ${fullTaskName(task)} ${problem}`);
 }
 
 /** The output of a dump command. Throws at its end unless it is complete, not empty, and the command succeeded. */
@@ -50,18 +49,11 @@ export async function* dumpOutput(
   command: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer, DumpEnd | undefined> {
-  const { words, environment, hint } = await toDataCommand(run, task, command, signal);
-  const trailed = new TrailedCommand(words);
-  let failure: string | undefined;
-  const reports = new FailureReports();
+  const trailed = new TrailedCommand(withPipefail(command));
+  const failure = (problem: string): Error =>
+    new OperationFailure(`The dump command in task ${fullTaskName(task)} ${problem}`);
   const engine = run.context.pool.engine(task.nodeId);
-  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', trailed.command, signal, {
-    environment,
-    onErrorLine: (line) => {
-      if (reportsFailedDump(line)) failure ??= line;
-      return reports.take(line);
-    },
-  });
+  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', trailed.command, signal);
   const check = new DumpEndCheck();
   let head = Buffer.alloc(0);
   let end: DumpEnd | undefined;
@@ -79,31 +71,16 @@ export async function* dumpOutput(
     if (trailed.exitCode === undefined) {
       if (loss !== undefined || !NOT_STARTED.includes(await exec.exitCode()))
         throw loss ?? new Interruption('the dump was cut off');
-      throw new DumpFailure(task, 'needs /bin/sh', 'Add a shell to the image, or choose another method.');
+      throw failure('needs /bin/sh. Add a shell to the image, or choose another method.');
     }
   } finally {
     check.destroy();
     exec.stdin.destroy();
-  }
-  if (trailed.exitCode === OUT_OF_MEMORY_CODE) {
-    throw new DumpFailure(
-      task,
-      'exited with code 0, but may be cut off: the container ran out of memory, and a process was killed',
-      "Raise the service's memory limit, or free memory on its node.",
-    );
-  }
-  failure ??= reports.first;
-  if (trailed.exitCode === 0 && failure !== undefined) {
-    throw new DumpFailure(
-      task,
-      `exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}`,
-      'Try it with "swarmctl exec". If that failure is expected, end that command with "2>/dev/null || true".',
-    );
   }
   const isEmpty = isEmptyDump(head);
   if (trailed.exitCode === 0 && !isEmpty && end !== 'cut') return end;
   const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'a dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
-  throw new DumpFailure(task, `${problem}${errors && `: ${errors}`}`, `Try it with "swarmctl exec".${hint}`);
+  throw failure(`${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".${pipeHintFor(command)}`);
 }

@@ -10,15 +10,6 @@ const EMPTY_ARCHIVES = {
 /** More than any of them has. */
 export const HEAD_BYTES = 64;
 
-/** An error message, or the header of a dump without data, is shorter than this. */
-const STUB_BYTES = 1_024;
-const SHRINK_FACTOR_MAX = 100;
-
-/** Whether a dump has shrunk to almost nothing since the previous one. */
-export function hasShrunkToStub(sizeBytes: number, previousBytes: number): boolean {
-  return sizeBytes < STUB_BYTES && sizeBytes * SHRINK_FACTOR_MAX < previousBytes;
-}
-
 /** Whether a dump that begins with `head` has no data. A script file can hide a failure behind a compressor. */
 export function isEmptyDump(head: Buffer): boolean {
   return head.length === 0 || Object.values(EMPTY_ARCHIVES).some((pattern) => pattern.test(head.toString('hex')));

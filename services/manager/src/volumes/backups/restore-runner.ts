@@ -11,11 +11,13 @@ import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
+import { checkBeforeSwap } from './data-checks.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { restoredLabels } from './restored-labels.ts';
 import { removeScratch } from './scratch-service.ts';
-import { fillStaging } from './staged-data.ts';
+import { fillStaging, type StagedSnapshots } from './staged-data.ts';
+import { hasStagingChanged } from './staged-files.ts';
 
 /** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
 export function restoreRunner(turns: RepositoryTurns): OperationRunner {
@@ -60,7 +62,7 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     await mustHaveCopies(run);
     return run.save({ phase: 'stopping' });
   }
-  const snapshots = await fillStaging(run, turns);
+  const snapshots = await fillAndCheck(run, turns);
   const staged = operation.volumes.map((name): StagedVolume => {
     const snapshot = snapshots.get(name);
     if (snapshot === undefined) {
@@ -74,6 +76,14 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     return { labels, identity, dataAtMs: snapshot.takenAtMs, snapshotId: snapshot.id, runs };
   });
   await run.save({ phase: 'stopping', parameters: RESTORE_STATE.write({ staged }) });
+}
+
+/** A copy has no network and lacks other volumes, so what it has made of restored files must not go live. */
+async function fillAndCheck(run: OperationRun, turns: RepositoryTurns): Promise<StagedSnapshots> {
+  const snapshots = await fillStaging(run, turns);
+  const filledAtMs = await run.node(run.operation.targetNodeId).wallTimeMs();
+  const hasTriedFiles = (await checkBeforeSwap(run)) && RESTORE_STATE.read(run.operation).serviceId === '';
+  return hasTriedFiles && (await hasStagingChanged(run, filledAtMs)) ? fillStaging(run, turns) : snapshots;
 }
 
 async function stop(run: OperationRun): Promise<void> {

@@ -7,7 +7,6 @@ import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf, temporaryNameOf } from '../local-volumes/operations/staging.ts';
-import { isInPhase } from '../local-volumes/operations/phases.ts';
 
 /** Prints a line for each path. A socket, a FIFO and a device are "special". */
 const KINDS_SCRIPT = `
@@ -24,11 +23,11 @@ const DISPOSABLE_TARGET = /^\/(var\/)?(log|run|tmp)(\/|$)|\/logs\/?$/;
 /** These have a meaning in the options of a mount. */
 const OPTION_SYNTAX = /[,:"\\]/;
 
-/**
- * The operation's volumes become its staging volumes, or with `isBlank` new ones. No other mount leads to anything that
- * a live program reads.
- */
-export async function isolateMounts(run: OperationRun, service: Service, isBlank = false): Promise<readonly Mount[]> {
+/** The staging volumes before or after they get the backup, or new volumes in their place. */
+export type ScratchData = 'empty' | 'restored' | 'blank';
+
+/** The operation's volumes get that data. No other mount leads to anything that a live program reads. */
+export async function isolateMounts(run: OperationRun, service: Service, data: ScratchData): Promise<readonly Mount[]> {
   const { mounts } = service.spec.task.container;
   const binds = mounts.filter(({ type }) => type === 'bind');
   const kinds = await kindsOf(run, binds);
@@ -37,9 +36,9 @@ export async function isolateMounts(run: OperationRun, service: Service, isBlank
     const { project: _, ...unpinned } = mount;
     const kind = kinds[binds.indexOf(mount)];
     const staged = stagedMountOf(run.operation, service, mount, kind);
-    if (staged !== undefined) isolated.push(isBlank ? await blankMountOf(run, mount) : staged);
+    if (staged !== undefined) isolated.push(data === 'blank' ? await blankMountOf(run, mount) : staged);
     else if (mount.type === 'tmpfs' || isSentMount(mount)) isolated.push(mount);
-    else if (mount.type === 'bind') isolated.push(...(await isolateBind(run, unpinned, kind)));
+    else if (mount.type === 'bind') isolated.push(...(await isolateBind(run, unpinned, kind, data)));
     else isolated.push(await isolateVolume(run, mount));
   }
   return isolated;
@@ -55,9 +54,14 @@ export async function removeViews(run: OperationRun): Promise<void> {
   for (const name of names) await run.node(operation.targetNodeId).remove(name);
 }
 
-async function isolateBind(run: OperationRun, mount: Mount, kind: string | undefined): Promise<readonly Mount[]> {
+async function isolateBind(
+  run: OperationRun,
+  mount: Mount,
+  kind: string | undefined,
+  data: ScratchData,
+): Promise<readonly Mount[]> {
   if (kind === 'file' || INERT_DEVICE.test(mount.source)) return [{ ...mount, readOnly: true }];
-  if (kind === 'directory') return [await viewOf(run, mount, mount.source)];
+  if (kind === 'directory') return [await viewOf(run, mount, mount.source, data !== 'empty')];
   if (kind !== 'missing') return [];
   if (mount.createSource === true) return [emptyVolume(mount)];
   throw new SetupFailure(`Node ${run.node(run.operation.targetNodeId).name} has no path ${mount.source}. Create it.`);
@@ -94,13 +98,13 @@ async function isolateVolume(run: OperationRun, mount: Mount): Promise<Mount> {
   }
   const pin = mount.type === 'volume' && mount.readOnly ? view.get('pin', mount.source) : undefined;
   const live = pin?.nodeId === operation.targetNodeId ? await run.node(pin.nodeId).inspect(pin.id) : undefined;
-  return live?.isPlain === true ? viewOf(run, mount, live.mountpoint) : emptyVolume(mount);
+  return live?.isPlain === true ? viewOf(run, mount, live.mountpoint, true) : emptyVolume(mount);
 }
 
 /** An overlay has the directory's files under inodes of its own, so its sockets and FIFOs lead nowhere. */
-async function viewOf(run: OperationRun, mount: Mount, directory: string): Promise<Mount> {
+async function viewOf(run: OperationRun, mount: Mount, directory: string, hasData: boolean): Promise<Mount> {
   // Writes to a view are discarded, so a dump with data for such a folder, as for a tablespace, must fail to load.
-  const mayDiscard = isInPhase(run.operation, 'checking') || DISPOSABLE_TARGET.test(mount.target);
+  const mayDiscard = hasData || DISPOSABLE_TARGET.test(mount.target);
   const writable = !mount.readOnly && mayDiscard ? await createWritableView(run, directory) : undefined;
   if (writable !== undefined) return namedVolume(mount, writable, { readOnly: false, isView: true });
   // An overlay without a writable layer needs two lower ones.

@@ -17,8 +17,13 @@ import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
-import { isolateMounts, removeViews } from './scratch-mounts.ts';
+import { commandsOf } from './recipes/policy-commands.ts';
+import { isolateMounts, removeViews, type ScratchData } from './scratch-mounts.ts';
+import { whyNotReady } from './task-commands.ts';
+import { policyOf } from './volume-policies.ts';
 
+/** For how long a server may still be starting, if neither a health check nor a recipe tells. */
+export const SERVER_START_MS_MAX = 60_000;
 /** For pulling the image, and for a database to initialise or recover itself. */
 const START_WAIT_MS_MAX = 15 * 60_000;
 const STOP_WAIT_MS_MAX = 15 * 60_000;
@@ -28,8 +33,15 @@ const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
 
-/** The staging volumes before or after they get the backup, or new volumes in their place. */
-type ScratchData = 'empty' | 'restored' | 'blank';
+/** A copy that runs. */
+export interface Copy {
+  readonly original: Service;
+  readonly data: ScratchData;
+  readonly task: Task;
+  readonly hasHealthCheck: boolean;
+  /** A health check or a recipe has shown that its server has started. */
+  readonly isReady: boolean;
+}
 
 /** The copy did not stay healthy. The message has no remedy, because the data may not be the cause. */
 export class UnhealthyCopy extends OperationFailure {
@@ -68,13 +80,13 @@ function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: rea
   });
 }
 
-/** Resolves with its task once that runs, and has passed its health check if it has one. */
-export async function startScratchService(run: OperationRun, original: Service, data: ScratchData): Promise<Task> {
+/** Resolves once the copy runs, and has passed its health check and its recipe's test if it has them. */
+export async function startScratchService(run: OperationRun, original: Service, data: ScratchData): Promise<Copy> {
   const { registryCredentials } = original;
   const object: Service = {
     id: run.context.random.objectId(),
     meta: EMPTY_META,
-    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original, data === 'blank')),
+    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original, data)),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials && { registryCredentials }),
@@ -84,18 +96,29 @@ export async function startScratchService(run: OperationRun, original: Service, 
   const tasks = (): readonly Task[] => run.view.tasksOfService(object.id);
   await run.waitUntil(() => tasks().some(hasSettled), START_WAIT_MS_MAX, POLL_MS);
   const task = tasks().find(hasSettled) ?? tasks()[0];
-  if (task?.status.state === 'running') return task;
-  throw await startFailure(run, original, task, data);
+  if (task?.status.state !== 'running') throw await startFailure(run, original, task, data);
+  const policies = run.operation.volumes.flatMap((name) => policyOf(run.view, name) ?? []);
+  const { recipe } = commandsOf(policies.find((one) => one.service.id === original.id && one.policy.database)?.policy);
+  const state = await run.node(task.nodeId).stateOf(task.status.container?.containerId ?? '');
+  const hasHealthCheck = state?.hasHealthCheck === true;
+  const copy = { original, data, task, hasHealthCheck, isReady: hasHealthCheck || recipe !== undefined };
+  const problem = recipe && (await whyNotReady(run, task, recipe, START_WAIT_MS_MAX));
+  if (problem === undefined) return copy;
+  await mustKeepRunning(run, copy);
+  throw new SetupFailure(`The database in a copy of the service "${original.spec.annotations.name}" ${problem}`);
 }
 
-/** Fails if the task ends within the original's monitor period. Returns whether it has a health check. */
-export async function mustKeepRunning(run: OperationRun, original: Service, task: Task): Promise<boolean> {
+/** Fails if the copy ends within that time, or by default within the original's monitor period. */
+export async function mustKeepRunning(
+  run: OperationRun,
+  { original, task, data }: Copy,
+  timeMs = Math.min(resolveUpdateConfig(original.spec.update).monitorMs, MONITOR_MS_MAX),
+): Promise<void> {
   const current = (): Task | undefined => run.view.get('task', task.id);
-  const monitorMs = Math.min(resolveUpdateConfig(original.spec.update).monitorMs, MONITOR_MS_MAX);
-  await run.waitUntil(() => current()?.status.state !== 'running', monitorMs, POLL_MS);
+  await run.waitUntil(() => current()?.status.state !== 'running', timeMs, POLL_MS);
   const state = await run.node(task.nodeId).stateOf(task.status.container?.containerId ?? '');
-  if (current()?.status.state === 'running' && state?.isRunning === true) return state.hasHealthCheck;
-  throw await startFailure(run, original, current(), 'restored');
+  if (current()?.status.state === 'running' && state?.isRunning === true) return;
+  throw await startFailure(run, original, current(), data);
 }
 
 /** Stops a task that has loaded a dump. Fails if it had to be killed, because it may not have written the data. */

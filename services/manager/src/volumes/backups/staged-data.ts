@@ -1,27 +1,35 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 
 import { mustExist } from '@skep/base';
-import type { Service, Task, VolumeSnapshot } from '@skep/contracts';
+import type { VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '@skep/helper-containers';
-import { membersOf } from '@skep/orchestration';
 import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
-import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { createStaging, stagingNameOf } from '../local-volumes/operations/staging.ts';
 import { loadDump } from './dump-loading.ts';
-import { compareLoad, noteDefiners, noteUncompared } from './load-comparison.ts';
+import { commandsOf } from './recipes/policy-commands.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
-import type { Restic } from './restic/restic.ts';
+import { type Restic, ResticFailure } from './restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from './restic/snapshot-writer.ts';
-import { finishScratchTask, startScratchService, stopScratchService, UnhealthyCopy } from './scratch-service.ts';
+import {
+  finishScratchTask,
+  mustKeepRunning,
+  SERVER_START_MS_MAX,
+  startScratchService,
+  stopScratchService,
+} from './scratch-service.ts';
+import { hasStagedFile } from './staged-files.ts';
 import { policyOf, type ServicePolicy } from './volume-policies.ts';
 
 const RELEASE_WAIT_MS_MAX = 15_000;
 const RELEASE_POLL_MS = 250;
+/** How long each attempt to load a dump waits for a server that does not say when it is ready. */
+const LOAD_DELAYS_MS = [0, 10_000, SERVER_START_MS_MAX];
 const TARGET = '/restore';
 /** restic 0.15 added --sparse, and 0.18 --exclude-xattr. Each engine labels its own volumes. */
 const RESTORE_SCRIPT = `
@@ -38,9 +46,7 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
   const { operation } = run;
   const restic = resticOf(run, operation.targetNodeId);
   await run.save({ phase: 'preparing' });
-  await stopScratchService(run);
-  for (const name of operation.volumes) await removeStaging(run, stagingNameOf(operation, name));
-  await createStaging(run);
+  await emptyStaging(run);
   return turns.share(run.signal, async () => {
     const staged = await findSnapshots(run, restic);
     const { volume } = STAGING_STATE.read(operation);
@@ -57,6 +63,12 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     );
     return staged;
   });
+}
+
+async function emptyStaging(run: OperationRun): Promise<void> {
+  await stopScratchService(run);
+  for (const name of run.operation.volumes) await removeStaging(run, stagingNameOf(run.operation, name));
+  await createStaging(run);
 }
 
 /** A node that has just returned may still have the container of a task that the store no longer has. */
@@ -101,7 +113,7 @@ async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedS
 /** Undefined if the dump goes into the volume as a file. */
 function loaderOf({ view, operation }: OperationRun, volume: string): ServicePolicy | undefined {
   const found = policyOf(view, volume);
-  if (found !== undefined && found.policy.restoreCommand.length > 0) return found;
+  if (found !== undefined && commandsOf(found.policy).restore.length > 0) return found;
   if (STAGING_STATE.read(operation).serviceId === '') return undefined;
   throw new OperationFailure("The volume's restore command has been removed. Deploy it, and try again.");
 }
@@ -127,30 +139,41 @@ async function restoreFiles(run: OperationRun, restic: Restic, staged: StagedSna
 }
 
 async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot, loader: ServicePolicy): Promise<void> {
-  const task = await startScratchService(run, loader.service, 'empty');
-  await run.save({ phase: 'loading' });
-  const load = await loadDump(run, restic, { dump, task, command: loader.policy.restoreCommand });
-  await finishScratchTask(run, task);
+  for (const delayMs of LOAD_DELAYS_MS) {
+    if (await attemptLoad(run, restic, dump, { ...loader, delayMs })) break;
+    await emptyStaging(run);
+  }
   await stopScratchService(run);
-  await noteDefiners(run, loader.service, load);
-  const restarted = await startAgain(run, loader.service);
-  if (restarted !== undefined) return compareLoad(run, restarted, loader, load);
-  await stopScratchService(run);
-  if (run.operation.verifies !== true) await noteUncompared(run, load, 'a copy of the service did not start with it');
+  if (await hasStagedFile(run, commandsOf(loader.policy).recipe?.dataFile ?? '*')) return;
+  const { volume } = STAGING_STATE.read(run.operation);
+  throw new SetupFailure(
+    `The dump was loaded, but not into the volume "${volume}". The live data has not changed. Mount the volume ` +
+      `where the service "${loader.service.spec.annotations.name}" keeps its data, or give x-backup to that one.`,
+  );
 }
 
-/**
- * A dump can break a server at its next start, as by replacing the account of its health check. The copy finds that
- * without an outage. A service that does not serve has nothing to lose, and may need its network with this data. For
- * that one, and in a verification, which goes on to explain the failure, the result is then undefined.
- */
-async function startAgain(run: OperationRun, service: Service): Promise<Task | undefined> {
-  const members = run.operation.verifies === true ? [] : membersOf(run.view, run.operation.volumes);
-  return startScratchService(run, service, 'restored').catch((error: unknown) => {
-    if (!(error instanceof UnhealthyCopy)) throw error;
-    if (!members.some(({ serviceId, wasServing }) => serviceId === service.id && wasServing)) return undefined;
-    throw new OperationFailure(
-      `${error.message} The live data has not changed. To restore anyway, scale the service to 0 first.`,
-    );
-  });
+/** False if it has failed while the server may still have been starting. */
+async function attemptLoad(
+  run: OperationRun,
+  restic: Restic,
+  dump: VolumeSnapshot,
+  { service, policy, delayMs }: ServicePolicy & { readonly delayMs: number },
+): Promise<boolean> {
+  const { clock } = run.context;
+  const copy = await startScratchService(run, service, 'empty');
+  const startedByMs = clock.monotonicMs() + SERVER_START_MS_MAX;
+  await mustKeepRunning(run, copy, delayMs);
+  await run.save({ phase: 'loading' });
+  let isEarly = false;
+  try {
+    await loadDump(run, restic, { dump, task: copy.task, command: commandsOf(policy).restore }).finally(() => {
+      isEarly = clock.monotonicMs() < startedByMs;
+    });
+    await finishScratchTask(run, copy.task);
+    return true;
+  } catch (error) {
+    if (copy.isReady || !(error instanceof OperationFailure) || error instanceof ResticFailure) throw error;
+    if (isEarly && !run.signal.aborted) return false;
+    throw new SetupFailure(`${error.message} If the server was still starting, give the service a health check.`);
+  }
 }

@@ -25,25 +25,18 @@ export interface TaskExec {
   exitCode(): Promise<number | undefined>;
 }
 
-interface ExecOptions {
-  /** As NAME=VALUE, in addition to the container's. */
-  readonly environment?: readonly string[];
-  /** A line for which it returns true is left out of `errors`. */
-  readonly onErrorLine?: (line: string) => boolean;
-}
-
 export async function execInContainer(
   engine: NodeEngine,
   containerId: string,
   command: readonly string[],
   signal: AbortSignal,
-  { environment = [], onErrorLine }: ExecOptions = {},
+  onErrorLine?: (line: string) => unknown,
 ): Promise<TaskExec> {
   const soon = (): AbortSignal => AbortSignal.any([signal, timeoutSignal(ANSWER_DEADLINE_MS)]);
   const { Id: id } = await engine.json<{ Id: string }>({
     method: 'POST',
     path: `/containers/${containerId}/exec`,
-    json: { Cmd: command, Env: environment, AttachStdin: true, AttachStdout: true, AttachStderr: true },
+    json: { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true },
     signal: soon(),
   });
   const { message, upgraded: socket } = await engine.send({
@@ -64,7 +57,8 @@ export async function execInContainer(
     const redacted = line.replace(ENDED_JOB, '$1');
     const isQuoted = isInQuote && !NEXT_ERROR.test(line);
     isInQuote = isQuoted || redacted !== line;
-    return onErrorLine?.(redacted) === true || isQuoted;
+    onErrorLine?.(redacted);
+    return isQuoted;
   });
   // Writing to a command that has exited fails, and its exit code tells why.
   socket.on('error', () => undefined);

@@ -2,25 +2,12 @@ import { randomBytes } from 'node:crypto';
 import type { Writable } from 'node:stream';
 
 const EXIT_CODE_DIGITS = 3;
-/** In place of 0, if the kernel killed a process of the container meanwhile. A script may not notice that. */
-export const OUT_OF_MEMORY_CODE = 256;
 
-/**
- * Arguments: the marker, then the command. The shell stays until its input is closed. The two files are those of cgroup
- * v2 and v1.
- */
+/** Arguments: the marker, then the command. The shell stays until its input is closed. */
 const TRAILER_SCRIPT = `marker=$1; shift
-count_oom_kills() {
-  for file in /sys/fs/cgroup/memory.events /sys/fs/cgroup/memory/memory.oom_control; do
-    while read -r key count; do [ "$key" != oom_kill ] || echo "$count"; done <$file
-  done 2>/dev/null
-}
 {
-  before=$(count_oom_kills)
   "$@" </dev/null
-  code=$?
-  [ $code != 0 ] || [ "$(count_oom_kills)" = "$before" ] || code=${OUT_OF_MEMORY_CODE}
-  printf "%s%03d" "$marker" $code
+  printf "%s%03d" "$marker" $?
 } &
 read -r _
 exec >/dev/null 2>&1`;

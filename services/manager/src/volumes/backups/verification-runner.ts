@@ -1,15 +1,14 @@
 import { mustExist } from '@skep/base';
-import type { Service, Task, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
-import { isJob, isPreStartStep, minuteOf, pinningOf, shortSnapshotId } from '@skep/objects';
-import { isOneShot } from '@skep/orchestration';
-import { servicesMounting } from '@skep/scheduling';
+import type { Service, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
+import { minuteOf, shortSnapshotId } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
+import { OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { type Proof, recordProof, recordRejection } from './backup-verdicts.ts';
-import { toPolicyCommand } from './policy-command.ts';
+import { type Checks, checksOf, runChecks, verifiedServiceOf } from './data-checks.ts';
+import { commandsOf } from './recipes/policy-commands.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { ResticFailure } from './restic/restic.ts';
 import {
@@ -21,12 +20,8 @@ import {
   UnhealthyCopy,
 } from './scratch-service.ts';
 import { fillStaging } from './staged-data.ts';
-import { execInContainer } from './task-exec.ts';
 import { withVerdict, withVerificationResult } from './verification-status.ts';
 import { orphanedPolicyOf, policyOf } from './volume-policies.ts';
-
-const CHECK_MS_MAX = 30 * 60_000;
-const CHECK_POLL_MS = 250;
 
 const NO_PROOF: Proof = { passedHealthCheck: false, passedCheckCommand: false };
 
@@ -34,7 +29,7 @@ const NO_PROOF: Proof = { passedHealthCheck: false, passedCheckCommand: false };
 interface Trial {
   /** Undefined if there is nothing to start. */
   readonly service: Service | undefined;
-  readonly checks: readonly (readonly string[])[];
+  readonly checks: Checks;
   /** Those whose own check, if they have one, is among them. */
   readonly volumes: readonly string[];
   readonly canLoadDump: boolean;
@@ -73,6 +68,12 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   const { volume } = VERIFICATION_STATE.read(operation);
   const snapshots = await fillStaging(run, turns);
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
+  if (named.fileCount === 0) {
+    throw new SetupFailure(
+      `The backup ${shortSnapshotId(named.id)} has no files, so there is nothing to verify. ` +
+        `Check that the service writes its data where the volume "${volume}" is mounted.`,
+    );
+  }
   const isFile = named.method === 'dump' && !trial.canLoadDump;
   const service = isFile ? undefined : trial.service;
   if (service === undefined || trial.isInherited) refuseRejected(view, [...snapshots.values()]);
@@ -81,7 +82,7 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   await run.save({ phase: 'finishing' });
   await stopScratchService(run);
   const passed = [...snapshots].flatMap(([name, one]) =>
-    one.volume === name && trial.volumes.includes(name) ? [one] : [],
+    one.volume === name && one.fileCount !== 0 && trial.volumes.includes(name) ? [one] : [],
   );
   await recordProof(run, turns, passed, proof ?? NO_PROOF);
   const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
@@ -103,47 +104,26 @@ function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): 
 function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   const { volume } = VERIFICATION_STATE.read(operation);
   const service = verifiedServiceOf(view, volume);
-  const checkOf = (name: string): readonly string[] => policyOf(view, name)?.policy.verification?.checkCommand ?? [];
+  const hasCheck = (name: string): boolean => checksOf(view, [name]).length > 0;
   const volumes = operation.volumes.filter(
-    (name) => name === volume || checkOf(name).length === 0 || policyOf(view, name)?.service.id === service?.id,
+    (name) => name === volume || !hasCheck(name) || policyOf(view, name)?.service.id === service?.id,
   );
-  const checks = new Map(volumes.map(checkOf).map((command) => [JSON.stringify(command), command]));
-  const canLoadDump = (policyOf(view, volume)?.policy.restoreCommand.length ?? 0) > 0;
+  const canLoadDump = commandsOf(policyOf(view, volume)?.policy).restore.length > 0;
   // Another service can overrule a rejection only with a command that reads the data.
-  const readsData = canLoadDump || checkOf(volume).length > 0;
+  const readsData = canLoadDump || hasCheck(volume);
   const rejectedBy = readsData ? undefined : view.get('pin', volume)?.backup?.verification?.rejectedBy;
   const isInherited =
     (rejectedBy !== undefined && rejectedBy !== service?.spec.annotations.name) ||
     operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
-  return {
-    service,
-    volumes,
-    canLoadDump,
-    isInherited,
-    checks: [...checks.values()].filter(({ length }) => length > 0),
-  };
+  return { service, volumes, canLoadDump, isInherited, checks: checksOf(view, volumes) };
 }
 
-/** The service that holds the volume's policy, or else one that writes to it. */
-export function verifiedServiceOf(view: StoreView, volume: string): Service | undefined {
-  const users = servicesMounting(view, volume)
-    .filter(({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores')
-    .toSorted((a, b) => Number(a.mount.readOnly) - Number(b.mount.readOnly))
-    .map(({ service }) => service);
-  const holder = policyOf(view, volume)?.service;
-  const services = [...(holder === undefined ? [] : [holder]), ...users].filter(
-    (one) => !isJob(one.spec.mode) && !isPreStartStep(one),
-  );
-  // A server with "restart: on-failure" counts as one that can end, but a migration is the likelier case.
-  return services.find((service) => !isOneShot(service)) ?? services[0];
-}
-
-async function prove(run: OperationRun, service: Service, checks: Trial['checks']): Promise<Proof> {
+async function prove(run: OperationRun, service: Service, checks: Checks): Promise<Proof> {
   try {
-    const task = await startScratchService(run, service, 'restored');
-    const passedHealthCheck = await mustKeepRunning(run, service, task);
-    for (const command of checks) await check(run, task, command);
-    return { passedHealthCheck, passedCheckCommand: checks.length > 0 };
+    const copy = await startScratchService(run, service, 'restored');
+    await mustKeepRunning(run, copy);
+    await runChecks(run, copy, checks);
+    return { passedHealthCheck: copy.hasHealthCheck, passedCheckCommand: checks.length > 0 };
   } catch (error) {
     throw error instanceof UnhealthyCopy ? await explain(run, service, error) : error;
   }
@@ -163,40 +143,12 @@ async function explain(run: OperationRun, service: Service, { message }: Unhealt
 async function tryEmptyVolumes(run: OperationRun, service: Service): Promise<string> {
   try {
     await stopScratchService(run);
-    await mustKeepRunning(run, service, await startScratchService(run, service, 'blank'));
+    await mustKeepRunning(run, await startScratchService(run, service, 'blank'));
     return 'It runs on an empty volume.';
   } catch (error) {
     if (error instanceof UnhealthyCopy) return `It also fails on an empty volume: ${error.symptom}`;
     if (error instanceof OperationFailure) return 'It could not be tried on an empty volume.';
     throw error;
-  }
-}
-
-async function check(run: OperationRun, task: Task, command: readonly string[]): Promise<void> {
-  const engine = run.context.pool.engine(task.nodeId);
-  const { words, hint } = toPolicyCommand(command);
-  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', words, run.signal);
-  let loss: Interruption | undefined;
-  let hasEnded = false;
-  void exec.ended.then((reason) => ([loss, hasEnded] = [reason, true]));
-  exec.stdout.resume();
-  exec.stdin.end();
-  try {
-    const isOver = async (): Promise<boolean> =>
-      hasEnded && (loss !== undefined || (await exec.exitCode()) !== undefined);
-    if (!(await run.waitUntil(isOver, CHECK_MS_MAX, CHECK_POLL_MS))) {
-      throw new OperationFailure(`The check command did not end within ${CHECK_MS_MAX / 60_000} minutes. Shorten it.`);
-    }
-    const exitCode = await exec.exitCode();
-    if (exitCode === 0) return;
-    if (exitCode === undefined) throw new Interruption('the connection to the check command was lost');
-    const errors = run.quote(exec.errors().replace(/\.$/, ''));
-    throw new OperationFailure(
-      `The check command exited with code ${exitCode} on the restored data${errors && `: ${errors}`}. ` +
-        `Check the command in x-backup and the live data, and take another backup.${hint}`,
-    );
-  } finally {
-    exec.stdin.destroy();
   }
 }
 

@@ -4,6 +4,7 @@ import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { backupObstacleOf } from '../../../volumes/backups/backup-schedules.ts';
 import { backupSetOf, methodOfSet } from '../../../volumes/backups/backup-sets.ts';
+import { commandsOf } from '../../../volumes/backups/recipes/policy-commands.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { BACKUP_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
@@ -25,16 +26,16 @@ export function planBackup(
 ): WritePlan<BackUpVolumeResponse> {
   const pin = resolvePin(view, principal, request.name);
   const { service, policy } = policyOf(view, pin.id) ?? {};
-  const method = request.method ?? policy?.method ?? 'stop';
+  const method = request.method ?? policy?.method ?? 'pause';
   deny(
     method === 'dump'
       ? service && serviceCommandDenial(view, principal, service)
       : nodeFilesDenial(view, principal, pin),
   );
-  if (method === 'dump' && (policy?.dumpCommand.length ?? 0) === 0) {
+  if (method === 'dump' && commandsOf(policy).dump.length === 0) {
     throw new RpcError(
       'failed-precondition',
-      `The volume "${pin.id}" has no dump command. Add one to its x-backup, or choose another method.`,
+      `The volume "${pin.id}" has no dump command. Add "database" or "dump" to its x-backup, or choose another method.`,
     );
   }
   const set = backupSetOf(view, pin, method);

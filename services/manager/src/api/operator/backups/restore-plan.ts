@@ -24,6 +24,7 @@ import type { StoreView } from '@skep/store';
 import { backupSetOf, companionsOf, dumpCompanionsOf, isPlain } from '../../../volumes/backups/backup-sets.ts';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
+import { commandsOf } from '../../../volumes/backups/recipes/policy-commands.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
 import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
@@ -250,12 +251,12 @@ function loaderOf(
   { id, volume }: VolumeSnapshot,
 ): Service | undefined {
   const { service, policy } = policyOf(view, name) ?? {};
-  if (service === undefined || policy?.restoreCommand.length === 0) {
+  if (service === undefined || commandsOf(policy).restore.length === 0) {
     if (name !== volume && servicesMounting(view, name).length === 0) return undefined;
     throw new RpcError(
       'failed-precondition',
       `The backup ${shortSnapshotId(id)} is a dump, and no service has a restore command for the volume ` +
-        `"${name}". Deploy the stack with x-backup.restore first. ` +
+        `"${name}". Deploy the stack with "database" or "restore" in x-backup first. ` +
         `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
     );
   }

@@ -3,7 +3,7 @@ import type { VerifyVolumeResponse, VolumeSnapshot } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { verifiedSetOf } from '../../../volumes/backups/backup-sets.ts';
-import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
+import { verifiedServiceOf } from '../../../volumes/backups/data-checks.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { VERIFICATION_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';

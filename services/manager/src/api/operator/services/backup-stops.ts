@@ -13,7 +13,7 @@ export function backupStopWarnings(view: StoreView, service: Service): readonly 
     const { service: holder, policy } = policyOf(view, name) ?? {};
     if (policy?.schedule === undefined || !isStopping(policy.method)) return [];
     const set = [name, ...companionsOf(view, name)].filter((one) =>
-      isStopping(policyOf(view, one)?.policy.method ?? 'stop'),
+      isStopping(policyOf(view, one)?.policy.method ?? 'pause'),
     );
     const stops = set.some((one) => policyOf(view, one)?.policy.method === 'stop');
     const users = set
@@ -31,7 +31,7 @@ export function backupStopWarnings(view: StoreView, service: Service): readonly 
       `Each scheduled backup of volume "${policy.volume}" ("${policy.schedule.cron}") ` +
       `${stops ? `stops ${names}, and requests fail` : `pauses ${names}, and requests wait`} meanwhile. ` +
       'To keep serving, give x-backup "method: live" for plain files, ' +
-      'or a "dump" command for a database other than Redis.'
+      'or "database" for PostgreSQL, MariaDB or MySQL.'
     );
   });
   return [...new Set(warnings)];

@@ -116,6 +116,9 @@ export function withCheckedImage(
 /** Adds what the service has, and the update leaves out. */
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
+  if (!isUpgraded(view.cluster()) && given.backups?.items.some(({ database }) => database !== undefined)) {
+    throw new RpcError('failed-precondition', 'x-backup: database needs an upgrade of every manager first.');
+  }
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
 }
 

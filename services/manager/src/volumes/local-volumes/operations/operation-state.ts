@@ -74,7 +74,7 @@ export const STAGING_STATE = new StateCodec({
   viewed: json<readonly string[]>('viewed', []),
   /** The copy has an empty folder in place of a live one. */
   lacksFolder: latch('lacksFolder'),
-  /** The user accepts that the restore command loses a part of the dump. */
+  /** The user accepts a database's errors in the load, and a failed check. */
   allowsIncomplete: latch('allowIncomplete'),
 });
 
