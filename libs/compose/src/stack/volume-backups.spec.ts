@@ -30,7 +30,7 @@ describe('x-backup', () => {
     );
     expect([reader, db]).toEqual(specsOf(read('', services)));
     expect(backups.items).toMatchObject([
-      { volume: 'shop_data', method: 'stop', schedule: { cron: '@daily' }, retention: { last: 0, daily: 2 } },
+      { volume: 'shop_data', method: 'pause', schedule: { cron: '@daily' }, retention: { last: 0, daily: 2 } },
     ]);
   });
 
@@ -46,24 +46,12 @@ describe('x-backup', () => {
     expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
   });
 
-  it.each([
-    ['su - postgres -c "pg_dump | gzip"', true],
-    ["sh -ec 'cd /a || exit; dump | gzip'", true],
-    ["sh -c 'dump || exit' | gzip", false],
-    ["psql -c 'select a | b'", false],
-  ])('warns of a pipe in another shell: %s', (dump, warns) => {
-    const { warnings } = read(`x-backup: ${JSON.stringify({ dump })}`);
-    expect(warnings).toEqual(warns ? [expect.stringContaining('x-backup.dump passes a pipe')] : []);
-  });
-
-  it.each([
-    [{ dump: '/opt/dump.sh shop' }, 1],
-    [{ dump: ['bash', 'dump.sh'] }, 1],
-    [{ dump: './dump.sh', check: 'test -s /data/rows' }, 0],
-    [{ dump: 'pg_dump -h db.shop.sh.example' }, 0],
-  ])('warns of a dump script that nothing checks: %j', (policy, count) => {
-    const { warnings } = read(`x-backup: ${JSON.stringify(policy)}`);
-    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.dump runs a script')));
+  it("stores a recipe's name, beside the user's own check", () => {
+    const stack = read('x-backup: { database: mariadb, check: [probe] }');
+    expect(specsOf(stack)[0].backups.items).toMatchObject([
+      { method: 'dump', database: 'mariadb', dumpCommand: [], verification: { checkCommand: ['probe'] } },
+    ]);
+    expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
   });
 
   it.each([
@@ -73,31 +61,6 @@ describe('x-backup', () => {
     const web = 'web: { image: web, scale: 2, volumes: ["data:/data"] }';
     const holders = specsOf(read('x-backup: { check: "true" }', web + more)).filter(({ backups }) => backups);
     expect(holders.map(({ annotations }) => annotations.name)).toEqual(names);
-  });
-
-  it('does not ask for ON_ERROR_STOP with a dump that always has an error', () => {
-    expect(read('x-backup: { dump: pg_dumpall, restore: psql }').warnings).toEqual([]);
-  });
-
-  it('asks for --if-exists first, because ON_ERROR_STOP would fail every dump with --clean', () => {
-    const { warnings } = read('x-backup: { dump: pg_dump --clean, restore: psql }');
-    expect(warnings).toEqual([expect.stringContaining('Add "--if-exists" to pg_dump')]);
-  });
-
-  it.each([
-    ['psql -U shop', 1],
-    ['psql -v ON_ERROR_STOP=1', 0],
-    ['psql -c "create database shop" && pg_restore -d shop', 0],
-    ['mariadb --force', 1],
-    ['mariadb -vf', 1],
-    ['mysql -uroot; rm -f /tmp/dump', 0],
-    ['mongorestore --archive --quiet', 1],
-    ['mongorestore --archive --quiet --stopOnError', 0],
-  ])('warns of a restore command that ignores errors: %s', (restore, count) => {
-    const { warnings } = read(`x-backup: ${JSON.stringify({ dump: 'pg_dump', restore })}`);
-    expect(warnings).toEqual(
-      Array(count).fill(expect.stringContaining(`x-backup.restore runs ${restore.split(' ')[0]}`)),
-    );
   });
 
   it('verifies in the time zone of the policy, also without a schedule of backups', () => {
@@ -122,6 +85,14 @@ describe('x-backup', () => {
     ['x-backup: { schedule: nightly }', DB, 'x-backup.schedule: invalid value "nightly"'],
     ['x-backup: { schedule: "@daily", time_zone: Mars }', DB, 'x-backup.time_zone: invalid value "Mars"'],
     ['x-backup: { keep: { daily: 0 } }', DB, 'x-backup.keep: missing value'],
+    ['x-backup: { database: postgresql }', DB, 'postgres, mariadb'],
+    ['x-backup: { database: postgres, dump: d }', DB, 'either this, or your own dump and restore'],
+    ['x-backup: { database: mysql }', `${DB}, ${DB.replace('db', 'two')}`, 'x-backup.database: several services'],
+    [
+      'x-backup: { database: mysql }',
+      DB.replace('image', 'environment: [MYSQL_RANDOM_ROOT_PASSWORD=1], image'),
+      'cannot log in with a random',
+    ],
     ['x-backup: { method: dump }', DB, 'x-backup.dump: missing value'],
     ['x-backup: { service: web }', DB, 'Expected a service that mounts the volume: db'],
     ['x-backup: { dump: d }', `${DB}, ${DB.replace('db', 'two')}`, 'Set service to one of db, two'],

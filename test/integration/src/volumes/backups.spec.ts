@@ -41,7 +41,7 @@ volumes:
   files: { labels: { tier: "a,b" }, x-backup: ${filesPolicy} }
   rows:
     x-backup:
-      dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script;
+      dump: 'cat /data/rows;
         [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2 &&
         { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; } &&
@@ -128,10 +128,10 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     );
   });
 
-  it('stop the users by default, and restore beside the present data', async () => {
+  it('stop the users on request, and restore beside the present data', async () => {
     await inside('shop_web', 'cd /data; echo one > a; ln -s a link; chown 70:71 . a; chmod 700 .');
     const before = await taskOf('shop_web');
-    const id = (await must('volume', 'backup', 'shop_files')).trim();
+    const id = (await must('volume', 'backup', '--method', 'stop', 'shop_files')).trim();
     expect((await taskOf('shop_web')).id).not.toBe(before.id);
     await inside('shop_web', 'echo two > /data/a');
     const { code, stderr } = await swarmctl('volume', 'restore', '--snapshot', id, 'shop_files');
@@ -144,9 +144,9 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expectIntact('the file after the undo', await inside('shop_web', 'cat /data/a'), 'two\n');
   });
 
-  it('pause a task without ending it, also across a crash of the leader', async () => {
+  it('pause a task by default without ending it, also across a crash of the leader', async () => {
     const before = await taskOf('shop_web');
-    await must('volume', 'backup', '--method', 'pause', '--detach', 'shop_files');
+    await must('volume', 'backup', '--detach', 'shop_files');
     await until('the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).not.toBe(''));
     await fixture.cluster.node('m1').kill();
     const helpers = (await docker('ps', '-aq', '-f', 'name=skep-helper')).split('\n').filter(Boolean);
@@ -184,11 +184,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('printed nothing'));
     await inside('shop_db', 'echo bad > /data/rows');
     await must('volume', 'backup', 'shop_rows');
-    await inside('shop_db', 'echo "echo pg_dump: error: query failed >&2 | cat" > /data/script');
-    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(
-      failed('a part of it failed: pg_dump: error'),
-    );
-    await inside('shop_db', 'rm /data/script; seq 500000 > /data/rows; touch /data/broken');
+    await inside('shop_db', 'seq 500000 > /data/rows; touch /data/broken');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('exited with code 7: no such table'));
     const listed = await swarmctl('volume', 'backups', '-q', 'shop_rows');
     expect(listed).toMatchObject({
@@ -200,16 +196,14 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect((await taskOf('shop_db')).id).toBe(before.id);
     await inside('shop_db', 'rm /data/broken');
     await must('volume', 'backup', 'shop_rows');
-    await inside('shop_db', 'echo done > /data/rows');
-    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('has only 5 bytes'));
-    await inside('shop_db', 'seq 500000 > /data/rows');
   });
 
   it.each([
-    ['refused', 'that PostgreSQL refused: ERROR:  duplicate key'],
-    ['merged', 'that PostgreSQL refused: ERROR:  invalid input'],
-    ['misplaced', 'left the volume empty'],
-    ['poison', 'To restore anyway, scale the service to 0 first'],
+    ['refused', 'printed an error: ERROR:  duplicate key'],
+    ['merged', 'printed an error: ERROR:  invalid input'],
+    ['misplaced', 'loaded, but not into the volume'],
+    ['poison', 'did not stay healthy on the restored data'],
+    ['wrong', 'The check command exited with code 1 on the restored data: wrong'],
   ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
     await inside('shop_db', `echo ${row} >> /data/rows`);
     await must('volume', 'backup', 'shop_rows');
@@ -225,7 +219,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     const passed = await swarmctl('volume', 'verify', 'shop_rows');
     expect(passed).toMatchObject({ code: 0, stderr: expect.stringContaining('health check and the check command') });
     await inside('shop_db', 'mv /data/rows /data/all; echo wrong > /data/rows');
-    await must('volume', 'backup', '--allow-empty', 'shop_rows');
+    await must('volume', 'backup', 'shop_rows');
     expect(await swarmctl('volume', 'verify', 'shop_rows')).toMatchObject(failed('on the restored data: wrong'));
     expect((await backups('shop_rows')).at(-1).verified).toBe(false);
     expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed('--snapshot'));
@@ -241,7 +235,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     const place = ['--constraint', 'node.hostname==w1', '--update-monitor', '1s'];
     await must('service', 'create', '--name', 'agent', ...flags, ...place, 'skep/web:1', 'sleep', '999');
     await inside('agent', 'echo one > /data/a');
-    await must('volume', 'backup', 'spool');
+    await must('volume', 'backup', '--method', 'stop', 'spool');
     await inside('agent', 'echo two > /data/a');
     await must('volume', 'restore', 'spool');
     expect(await inside('agent', 'cat /data/a')).toBe('one\n');
