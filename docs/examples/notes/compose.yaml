@@ -28,9 +28,8 @@ services:
 volumes:
   pgdata:
     x-backup:
+      database: postgres
       schedule: "0 3 * * *"
-      dump: pg_dump -U notes --format custom --compress 0 notes
-      restore: pg_restore -U notes --exit-on-error --dbname notes
       verify: "0 5 * * 0"
       check: test "$$(psql -U notes -Atc 'select count(*) from notes')" -gt 0
 

@@ -279,7 +279,7 @@ describe('a backup', () => {
     world.addService('peer', ['peer'], inStack('peer'));
     const counts = new Set();
     world.store.subscribe(() => counts.add(world.running.length));
-    await world.backUp().backUp('peer').finish();
+    await world.backUp('data', 'stop').backUp('peer', 'stop').finish();
     expect([[...counts].sort(), world.backups().length]).toEqual([[1, 2], 3]);
   });
 
@@ -289,7 +289,7 @@ describe('a backup', () => {
     const node = world.store.view.get('node', world.store.view.get('pin', 'data').nodeId);
     const object = { ...node, spec: { ...node.spec, availability: 'pause' } };
     world.store.seed({ action: 'update', kind: 'node', object });
-    await world.backUp().finish();
+    await world.backUp('data', 'stop').finish();
     expect(world.operation.notes[0]).toMatch(/paused instead of stopped.*could not start again/);
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
   });
@@ -302,7 +302,7 @@ describe('a backup', () => {
     const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
     world.addService('import', [], { mode, task: { container: { mounts }, restart: { condition: 'none' } } });
     const before = world.running;
-    world.backUp();
+    world.backUp('data', 'stop');
     if (mode.kind === 'replicated-job') await world.clock.advance(10 * 60_000);
     await world.finish();
     expect(world.operation.notes[0]).toMatch(/paused instead of stopped. import uses.*x-run-once: false/);
@@ -313,7 +313,7 @@ describe('a backup', () => {
     const world = aWorld();
     const before = world.running;
     world.source.containers[0].Mounts = [{ Name: 'a'.repeat(64), Destination: '/real' }];
-    await world.backUp().finish();
+    await world.backUp('data', 'stop').finish();
     expect(world.operation.notes[0]).toMatch(/paused instead of stopped.*anonymous volume at \/real/);
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
   });

@@ -159,7 +159,7 @@ describe('a backup policy', () => {
     await world.release({ postgres: server() }, { ...scheduled('@hourly', { dump: 'id' }), prune: true });
     await world.rollBack();
     expect(world.service('shop_db').spec.backups.items).toMatchObject([
-      { schedule: { cron: '@hourly' }, method: 'stop', dumpCommand: [] },
+      { schedule: { cron: '@hourly' }, method: 'pause', dumpCommand: [] },
     ]);
   });
 
@@ -317,14 +317,14 @@ describe('a backup schedule', () => {
   const twoVolumes = { image: 'app', volumes: ['data:/data', 'other:/other'] };
 
   it.each([
-    ['a site', { app: server('app'), web: site }, {}, ['stops shop_web,']],
-    ['a site, with a pause', { web: site }, { method: 'pause' }, ['pauses shop_web,']],
-    ["a site's database", { db: server(), web: { ...site, volumes: [], depends_on: ['db'] } }, {}, ['stops shop_db,']],
+    ['a site', { app: server('app'), web: site }, {}, ['pauses shop_web,']],
+    ['a site, with a stop', { web: site }, { method: 'stop' }, ['stops shop_web,']],
+    ["a site's database", { db: server(), web: { ...site, volumes: [], depends_on: ['db'] } }, {}, ['pauses shop_db,']],
     [
       "a volume that is saved with a site's",
       { app: twoVolumes, web: { ...site, volumes: ['other:/o'] } },
       {},
-      ['stops shop_web,'],
+      ['pauses shop_web,'],
     ],
     ['a site, with a live copy', { web: site }, { method: 'live' }, []],
     ['a worker', { app: server('app') }, {}, []],
@@ -341,7 +341,7 @@ describe('a backup schedule', () => {
     expect(services[0].fileKeys.items).toContainEqual({
       path: 'volumes.data.x-backup.method',
       before: '',
-      after: 'stop',
+      after: 'pause',
     });
   });
 });
