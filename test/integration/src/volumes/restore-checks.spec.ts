@@ -8,7 +8,7 @@ import { RCLONE, useS3Repository } from '../s3-server.ts';
 const HEALTHY = { healthcheck: { test: ['CMD', 'true'], interval: '200ms' } };
 
 describe('restored data', needsPrograms({ rclone: RCLONE }), () => {
-  const fixture = clusterForFile('it-restore-checks', { managers: 1, workers: 0 });
+  const fixture = clusterForFile('it-restore-checks', { managers: 1, workers: 1 });
   const must = (...args) => fixture.cluster.mustSwarmctl(args);
 
   /** A stack with the service `db`, which has the volume at /data. */
@@ -57,7 +57,7 @@ describe('restored data', needsPrograms({ rclone: RCLONE }), () => {
   it('is loaded again, into an empty volume, while a server without a health check starts', async () => {
     const policy = { dump: 'cat /data/rows', restore: 'cat >>/data/rows && ls /tmp/socket', check: 'ls /tmp/socket' };
     const command = ['sh', '-c', 'sleep 4; touch /tmp/socket; exec web'];
-    const { inside, volume } = await deploy('slow', policy, { command });
+    const { inside, volume } = await deploy('slow', policy, { command, stop_grace_period: '0s' });
     await inside('seq 2 >/data/rows');
     await volume('backup');
     await inside('seq 5 >/data/rows');

@@ -13,6 +13,7 @@ import { commandsOf } from './recipes/policy-commands.ts';
 import {
   type Copy,
   finishScratchTask,
+  mustKeepRunning,
   SERVER_START_MS_MAX,
   startScratchService,
   stopScratchService,
@@ -78,6 +79,7 @@ export async function checkBeforeSwap(run: OperationRun): Promise<boolean> {
     try {
       const copy = await startScratchService(run, service, 'restored');
       task = copy.task;
+      if (!copy.isReady) await mustKeepRunning(run, copy);
       await runChecks(run, copy, checks);
     } catch (error) {
       if (!(error instanceof OperationFailure) || run.signal.aborted) throw error;

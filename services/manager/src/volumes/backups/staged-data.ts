@@ -58,9 +58,8 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     );
     const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
     const loader = named.method === 'dump' ? loaderOf(run, volume) : undefined;
-    await withFreeSpace(run, neededBytes, () =>
-      loader === undefined ? restoreFiles(run, restic, staged) : loadInto(run, restic, named, loader),
-    );
+    if (loader === undefined) await withFreeSpace(run, neededBytes, () => restoreFiles(run, restic, staged));
+    else await loadInto(run, restic, named, loader);
     return staged;
   });
 }
@@ -140,7 +139,7 @@ async function restoreFiles(run: OperationRun, restic: Restic, staged: StagedSna
 
 async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot, loader: ServicePolicy): Promise<void> {
   for (const delayMs of LOAD_DELAYS_MS) {
-    if (await attemptLoad(run, restic, dump, { ...loader, delayMs })) break;
+    if (await withFreeSpace(run, dump.sizeBytes, () => attemptLoad(run, restic, dump, { ...loader, delayMs }))) break;
     await emptyStaging(run);
   }
   await stopScratchService(run);
