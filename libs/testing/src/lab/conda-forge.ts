@@ -9,7 +9,7 @@ const INSTALL_TIMEOUT_MS = 10 * 60_000;
 /**
  * The path of a program that Debian does not have: from the PATH, else from its conda-forge package, which micromamba
  * installs into the lab's cache. With neither it says so and returns undefined, and `needsPrograms` skips the tests.
- * `ignoresPath` is for a name that Debian gives to an older program.
+ * `ignoresPath` is for a name that Debian gives to an older program. The package may have a version: "postgresql=15".
  */
 export async function condaForgeProgram(
   program: string,
@@ -18,7 +18,7 @@ export async function condaForgeProgram(
 ): Promise<string | undefined> {
   const onPath = ignoresPath ? undefined : findOnPath(program);
   if (onPath !== undefined) return onPath;
-  const prefix = `${LAB_CACHE}/conda-forge/${condaPackage}`;
+  const prefix = `${LAB_CACHE}/conda-forge/${condaPackage.replace('=', '-')}`;
   // Written last: an interrupted installation starts over.
   const complete = `${prefix}/complete`;
   if (!existsSync(complete) && findOnPath('micromamba') === undefined) {
