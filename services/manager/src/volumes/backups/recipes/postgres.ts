@@ -1,9 +1,78 @@
 import { bash, type Recipe } from './recipe.ts';
 
+/** postmaster.pid has the server's process in line 1, and its port, socket directory and address in lines 4 to 6. */
+const FIND_SERVER = `
+fail() { echo "$*" >&2; exit 2; }
+[[ -v PGDATA ]] && hash psql pg_dumpall pg_isready 2>/dev/null ||
+  fail 'The image lacks PGDATA or the programs of PostgreSQL. Use the official image, or your own dump and restore.'
+setting() { local file=$1_FILE; if [ -n "\${!file:-}" ]; then cat "\${!file}"; else printf %s "\${!1:-$2}"; fi; }
+PGUSER=$(setting POSTGRES_USER postgres) && PGPASSWORD=$(setting POSTGRES_PASSWORD "\${PGPASSWORD:-}") ||
+  fail 'Let the user of the container read that file.'
+mapfile -t server <"$PGDATA/postmaster.pid"
+unset PGHOSTADDR PGSERVICE
+export PGUSER PGPASSWORD PGPORT=\${server[3]:-} PGHOST=\${server[4]:-127.0.0.1} PGDATABASE=template1`;
+
+/** The options override the settings of roles and databases. The socket refuses root under peer authentication. */
+const CONNECT = `${FIND_SERVER}
+export PGOPTIONS='-c role=none -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off
+  -c synchronous_commit=off -c client_min_messages=error'
+sql() { psql -XAtqw -v ON_ERROR_STOP=1 "$@"; }
+refusal=$(sql -c '' 2>&1) || { PGHOST=127.0.0.1; sql -c '' 2>/dev/null; } || fail "$refusal"`;
+
+/** Removes what init scripts have created. A dump expects the databases "postgres" and "template1". */
+const EMPTY_CLUSTER = String.raw`
+select pg_terminate_backend(pid) from pg_stat_activity where datname is not null and pid <> pg_backend_pid();
+select format('alter database %I is_template false', datname), format('drop database %I', datname)
+  from pg_database where datname not in ('template0', 'template1') \gexec
+create database postgres template template0;
+\connect postgres
+alter database template1 is_template false;
+drop database template1;
+create database template1 template template0 is_template true;
+select format('drop tablespace %I', spcname) from pg_tablespace where spcname !~ '^pg_' \gexec
+select format('drop owned by %1$s; drop role %1$s', string_agg(quote_ident(rolname), ', '))
+  from pg_roles where rolname !~ '^pg_' and rolname <> current_user having count(*) > 0 \gexec
+alter role current_user reset all;
+select format('comment on role %I is null', current_user) \gexec`;
+
+/**
+ * Edits only the roles, which precede all rows. POSTGRES_USER stays as the entrypoint has made it, with the present
+ * password. From version 16, a grantor needs the ADMIN option, which a superuser of another cluster may lack.
+ */
+const EDIT_ROLES = String.raw`
+quoted=$(sql -c 'select quote_ident(current_user)')
+edit_roles() {
+  while IFS= read -r line; do
+    case $line in
+      'GRANT '*' GRANTED BY '*) printf 'DO $g$ BEGIN %s EXCEPTION WHEN insufficient_privilege THEN %s; END $g$;\n' \
+        "$line" "$(sed 's/ GRANTED BY .*//' <<<"$line")" ;;
+      '\connect '*) printf '%s\n' "$line"; exec cat ;;
+      *) [[ $line =~ ^(DROP|CREATE|ALTER)' ROLE '('IF EXISTS ')?("$quoted"|"$PGUSER")(';'|' WITH ') ]] ||
+        printf '%s\n' "$line" ;;
+    esac
+  done
+}`;
+
 export const POSTGRES: Recipe = {
-  ready: bash('pg_isready -qh 127.0.0.1 || exit 1'),
-  dump: bash('pg_dumpall -U "${POSTGRES_USER:-postgres}"'),
-  restore: bash('psql -U "${POSTGRES_USER:-postgres}" postgres'),
-  check: bash('psql -lU "${POSTGRES_USER:-postgres}"'),
+  // The temporary server has no address, and is never process 1.
+  ready: bash(`${FIND_SERVER}
+[[ \${server[5]:-} || \${server[0]:-} = 1 ]] && pg_isready -q || exit 1`),
+  // Without --clean, the dump lacks the encoding, owner and settings of the databases "postgres" and "template1".
+  dump: bash(`${CONNECT}
+closed=$(sql -c 'select datname from pg_database where not datallowconn and not datistemplate')
+[ -z "$closed" ] || fail "The dump would lack the database $closed. Allow connections to it, or use the method pause."
+exec pg_dumpall --no-password --clean --if-exists`),
+  restore: bash(`${CONNECT}${EDIT_ROLES}
+[[ $(read -r; read -r; echo "$REPLY") = '-- PostgreSQL database cluster dump' ]] ||
+  fail 'The backup is not from pg_dumpall. Restore it with the x-backup that made it.'
+sql >/dev/null <<'SQL'${EMPTY_CLUSTER}
+SQL
+end=$({ edit_roles | tee /dev/fd/3 | sql -d postgres >/dev/null; } 3>&1 | tail -c 64)
+[[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] || fail 'The dump is cut off.'`),
+  check: bash(`${CONNECT}
+sql -0c 'select datname from pg_database where datallowconn and datconnlimit <> -2' | while IFS= read -rd '' name; do
+  PGDATABASE=$name sql >/dev/null <<<"select format('select from only %s limit 1', oid::regclass)
+    from pg_class where relkind = 'r' and relpersistence <> 't' \\gexec"
+done`),
   dataFile: 'PG_VERSION',
 };
