@@ -150,4 +150,10 @@ configs: { init: { file: ./init.sql } }`,
     await must('service', 'scale', 'shop_db=1');
     await expectRestored();
   });
+
+  it('fails if a restored role could not log in', async () => {
+    await sql("set password_encryption = 'md5'; create role legacy login password 'old'");
+    await must('volume', 'backup', VOLUME);
+    await expect(must('volume', 'restore', VOLUME)).rejects.toThrow('legacy has an MD5 password');
+  });
 });

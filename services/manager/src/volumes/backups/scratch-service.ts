@@ -1,6 +1,6 @@
 // A temporary copy of a service on an operation's staging volumes. It loads a dump, or proves restored data.
 
-import type { Mount, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
+import type { ContainerSpec, HealthConfig, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
 import {
   DEFAULT_ISOLATION,
   EMPTY_META,
@@ -32,6 +32,14 @@ const FLUSH_MS_MIN = 2 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
+const NO_HEALTH_CHECK: HealthConfig = {
+  test: ['NONE'],
+  intervalMs: 0,
+  timeoutMs: 0,
+  startPeriodMs: 0,
+  startIntervalMs: 0,
+  retries: 0,
+};
 
 /** A copy that runs. */
 export interface Copy {
@@ -55,7 +63,7 @@ export class UnhealthyCopy extends OperationFailure {
 }
 
 /** The copy has no network and none of the node's devices but GPUs, so the original keeps running undisturbed. */
-function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: readonly Mount[]): ServiceSpec {
+function scratchSpecOf(service: Service, operation: VolumeOperation, changes: Partial<ContainerSpec>): ServiceSpec {
   const { resources, logDriver } = service.spec.task;
   const { privileged, devices, isolation, ...container } = service.spec.task.container;
   const access = {
@@ -69,7 +77,7 @@ function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: rea
     annotations: { name: nameOf(operation), labels: { [OPERATION_LABEL]: operation.id } },
     mode: { kind: 'replicated', replicas: 1 },
     task: {
-      container: { ...container, ...access, labels: {}, mounts },
+      container: { ...container, ...access, labels: {}, ...changes },
       resources: limits,
       ...(logDriver && { logDriver }),
       restart: { condition: 'none', maxAttempts: 0, windowMs: 0 },
@@ -83,10 +91,15 @@ function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: rea
 /** Resolves once the copy runs, and has passed its health check and its recipe's test if it has them. */
 export async function startScratchService(run: OperationRun, original: Service, data: ScratchData): Promise<Copy> {
   const { registryCredentials } = original;
+  const policies = run.operation.volumes.flatMap((name) => policyOf(run.view, name) ?? []);
+  const { recipe } = commandsOf(policies.find((one) => one.service.id === original.id && one.policy.database)?.policy);
+  // A recipe's load drops the databases that a health check may read.
+  const unchecked = recipe && data === 'empty' && { healthcheck: NO_HEALTH_CHECK };
+  const mounts = await isolateMounts(run, original, data);
   const object: Service = {
     id: run.context.random.objectId(),
     meta: EMPTY_META,
-    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original, data)),
+    spec: scratchSpecOf(original, run.operation, { mounts, ...unchecked }),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials && { registryCredentials }),
@@ -97,8 +110,6 @@ export async function startScratchService(run: OperationRun, original: Service, 
   await run.waitUntil(() => tasks().some(hasSettled), START_WAIT_MS_MAX, POLL_MS);
   const task = tasks().find(hasSettled) ?? tasks()[0];
   if (task?.status.state !== 'running') throw await startFailure(run, original, task, data);
-  const policies = run.operation.volumes.flatMap((name) => policyOf(run.view, name) ?? []);
-  const { recipe } = commandsOf(policies.find((one) => one.service.id === original.id && one.policy.database)?.policy);
   const state = await run.node(task.nodeId).stateOf(task.status.container?.containerId ?? '');
   const hasHealthCheck = state?.hasHealthCheck === true;
   const copy = { original, data, task, hasHealthCheck, isReady: hasHealthCheck || recipe !== undefined };

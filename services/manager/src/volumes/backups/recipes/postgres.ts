@@ -53,6 +53,12 @@ edit_roles() {
   done
 }`;
 
+/** Up to version 13, passwords were MD5 hashes by default. The error line lets the user accept the loss. */
+const LOCKED_OUT = `
+select format('ERROR:  role %I has an MD5 password, which this server refuses. Set POSTGRES_HOST_AUTH_METHOD=md5.',
+  rolname) from pg_authid where rolcanlogin and rolpassword ~ '^md5'
+  and (select bool_or(auth_method = 'scram-sha-256') and not bool_or(auth_method = 'md5') from pg_hba_file_rules)`;
+
 export const POSTGRES: Recipe = {
   // The temporary server has no address, and is never process 1.
   ready: bash(`${FIND_SERVER}
@@ -68,7 +74,9 @@ exec pg_dumpall --no-password --clean --if-exists`),
 sql >/dev/null <<'SQL'${EMPTY_CLUSTER}
 SQL
 end=$({ edit_roles | tee /dev/fd/3 | sql -d postgres >/dev/null; } 3>&1 | tail -c 64)
-[[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] || fail 'The dump is cut off.'`),
+[[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] || fail 'The dump is cut off.'
+sql <<'SQL'${LOCKED_OUT}
+SQL`),
   check: bash(`${CONNECT}
 sql -0c 'select datname from pg_database where datallowconn and datconnlimit <> -2' | while IFS= read -rd '' name; do
   PGDATABASE=$name sql >/dev/null <<<"select format('select from only %s limit 1', oid::regclass)
