@@ -21,10 +21,10 @@ export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
 
 export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
   return backups?.items
-    .map(
-      (one) =>
-        `${one.volume}: ${one.method}${one.database ? ` of ${one.database}` : ''}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`,
-    )
+    .map((one) => {
+      const method = one.database === undefined ? one.method : `${one.method} of ${one.database}`;
+      return `${one.volume}: ${method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`;
+    })
     .join('; ');
 }
 
