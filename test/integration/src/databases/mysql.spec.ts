@@ -162,6 +162,11 @@ configs: { init: { file: ./init.sql } }`,
         if (database !== 'mariadb') return;
         const healthCheck = ['mariadb', '--defaults-extra-file=/var/lib/mysql/.my-healthcheck.cnf', '-e', 'do 0'];
         await must('exec', service, ...healthCheck);
+        await sql('root', password, "alter user shop identified by 'newer than its variable'");
+        await must('volume', 'backup', volume);
+        await must('volume', 'restore', volume);
+        await untilLogin(password);
+        expect(await sql('shop', 'newer than its variable', 'select 1')).toBe('1');
       });
     });
   }

@@ -75,7 +75,7 @@ describe('the recipe for PostgreSQL', needsPrograms(PROGRAMS), () => {
       what: 'a login',
     });
 
-  async function deploy(major, password) {
+  async function deploy(major, password, more = '') {
     const { directory } = fixture.cluster.client;
     writeFileSync(`${directory}/init.sql`, INIT_SCRIPT);
     writeFileSync(`${directory}/db_password`, `${password}\n`);
@@ -92,6 +92,7 @@ services:
     secrets: [db_password]
     configs: [{ source: init, target: /docker-entrypoint-initdb.d/init.sql }]
     volumes: [pgdata:/var/lib/postgresql${major < 18 ? '/data' : ''}]
+    ${more}
     deploy: { update_config: { monitor: 1s } }
 volumes:
   pgdata:
@@ -151,9 +152,16 @@ configs: { init: { file: ./init.sql } }`,
     await expectRestored();
   });
 
-  it('fails if a restored role could not log in', async () => {
-    await sql("set password_encryption = 'md5'; create role legacy login password 'old'");
+  it('keeps a password and settings that only the server has, with a health check that reads a table', async () => {
+    await sql(`create table later (); alter system set max_connections = 77;
+      copy (values ('host all "o''neil" all reject'), ('host all all all md5'), ('local all all trust'))
+        to '/var/lib/postgresql/data/pg_hba.conf';
+      alter role shop password 'third'; select pg_reload_conf()`);
+    await deploy(15, 'second', "healthcheck: { test: psql -U shop -c 'table later', interval: 1s, retries: 2 }");
     await must('volume', 'backup', VOLUME);
-    await expect(must('volume', 'restore', VOLUME)).rejects.toThrow('legacy has an MD5 password');
+    await must('volume', 'restore', VOLUME);
+    expect(await sql('show max_connections', { password: 'third' })).toBe('77');
+    await expect(sql('select 1')).rejects.toThrow('password authentication failed');
+    await expect(sql('select 1', { user: "o'neil", password: 'own' })).rejects.toThrow('rejects connection');
   });
 });

@@ -98,7 +98,10 @@ async function stop(run: OperationRun): Promise<void> {
 async function refuseLosses(run: OperationRun): Promise<void> {
   await checkStoppable(run, 'stop');
   const loss = await findAnonymousData(run);
-  if (loss !== undefined) throw new OperationFailure(`${loss} To restore anyway, scale the service to 0 first.`);
+  if (loss === undefined) return;
+  throw new OperationFailure(
+    `${loss} If they are the database that you dump, back it up, mount its volume at that path, deploy, and restore.`,
+  );
 }
 
 async function mustHaveCopies(run: OperationRun): Promise<void> {

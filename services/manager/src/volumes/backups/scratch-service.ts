@@ -94,7 +94,7 @@ export async function startScratchService(run: OperationRun, original: Service, 
   const policies = run.operation.volumes.flatMap((name) => policyOf(run.view, name) ?? []);
   const { recipe } = commandsOf(policies.find((one) => one.service.id === original.id && one.policy.database)?.policy);
   // A recipe's load drops the databases that a health check may read.
-  const unchecked = recipe && data === 'empty' && { healthcheck: NO_HEALTH_CHECK };
+  const unchecked: Partial<ContainerSpec> = recipe && data === 'empty' ? { health: NO_HEALTH_CHECK } : {};
   const mounts = await isolateMounts(run, original, data);
   const object: Service = {
     id: run.context.random.objectId(),

@@ -147,7 +147,7 @@ async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot,
   const { volume } = STAGING_STATE.read(run.operation);
   throw new SetupFailure(
     `The dump was loaded, but not into the volume "${volume}". The live data has not changed. Mount the volume ` +
-      `where the service "${loader.service.spec.annotations.name}" keeps its data, or give x-backup to that one.`,
+      `where the service "${loader.service.spec.annotations.name}" keeps its data, deploy, and restore.`,
   );
 }
 

@@ -134,6 +134,10 @@ async function prove(run: OperationRun, service: Service, checks: Checks): Promi
  * WordPress runs alone on an empty volume, and needs its database once it is installed. So the user gets the evidence.
  */
 async function explain(run: OperationRun, service: Service, { message }: UnhealthyCopy): Promise<Error> {
+  const { policy } = policyOf(run.view, VERIFICATION_STATE.read(run.operation).volume) ?? {};
+  if (policy?.method === 'dump') {
+    return new OperationFailure(`${message} If the database uses a second volume, give that the same x-backup.`);
+  }
   return new OperationFailure(
     `${message} ${await tryEmptyVolumes(run, service)} Either the backup is damaged, or the service cannot run ` +
       'alone. To tell which, set "service" in x-backup to one that can, with a "check", and verify again.',

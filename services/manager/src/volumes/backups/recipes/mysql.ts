@@ -1,4 +1,4 @@
-import { bash, type Recipe } from './recipe.ts';
+import { bash, FINGERPRINT, type Recipe } from './recipe.ts';
 
 interface Dialect {
   readonly client: string;
@@ -17,7 +17,7 @@ const DATABASES = `from information_schema.schemata where cast(schema_name as bi
 const quoted = (column: string): string => `concat(0x60, replace(${column}, 0x60, 0x6060), 0x60)`;
 
 /** The entrypoint's temporary server has no networking, and is never process 1. */
-const connect = ({ client, dumper, prefixes }: Dialect): string => `
+const connect = ({ client, dumper, prefixes }: Dialect): string => `${FINGERPRINT}
 fail() { echo "$*" >&2; exit 2; }
 hash ${client} ${dumper.split(' ')[0]} 2>/dev/null ||
   fail 'The image lacks ${client} or its dump tool. Correct "database" in x-backup, or use your own dump and restore.'
@@ -29,6 +29,8 @@ setting() {
   done
   echo "\${2:-}"
 }
+root_login() { fingerprint "$1" "$MYSQL_PWD"; }
+user_login() { fingerprint "$1" "$(setting USER)" "$(setting PASSWORD)$(setting PASSWORD_HASH)"; }
 MYSQL_PWD=$(setting ROOT_PASSWORD); export MYSQL_PWD LC_ALL=C
 login=()
 for process in /proc/[0-9]*; do
@@ -63,10 +65,11 @@ accounts=$(sql <<<"select '/*!80017 set print_identified_with_as_hex = on */;';
   select concat('show grants for ', name, ';') from (${accounts}) a" | sql | sed 's/$/;/')
 names=$(sql -e "select schema_name ${DATABASES} order by 1")
 mapfile -t what <<<$'--routines\\n--events\\n--databases\\n--\\n'"$names"
+logins="$(root_login $RANDOM$RANDOM) $(user_login $RANDOM$RANDOM)"
 [ -n "$names" ] || what=(--no-data --no-create-info --skip-triggers mysql db)
 ${dumper} "\${login[@]}" --single-transaction --hex-blob --no-tablespaces "\${what[@]}" | {
   while IFS= read -r line && echo "$line" && [[ $line != *@OLD_SQL_MODE=* ]]; do :; done
-  printf '%s\\n' '-- Accounts' "$accounts" '-- End of accounts'
+  printf '%s\\n' '-- Accounts' "-- $logins" "$accounts" '-- End of accounts'
   cat
 }`;
 
@@ -75,6 +78,7 @@ const READ_ACCOUNTS = `
 opening='' creations='' grants=''
 for _ in {1..40}; do IFS= read -r line && [ "$line" != '-- Accounts' ] || break; opening+=$line$'\\n'; done
 [ "$line" = '-- Accounts' ] || fail 'The backup is not from this recipe. Restore it with the x-backup that made it.'
+read -r _ root_then user_then || fail 'The dump is cut off.'
 while { IFS= read -r line || fail 'The dump is cut off.'; } && [ "$line" != '-- End of accounts' ]; do
   if [[ $line = CREATE* ]]; then creations+=$line$'\\n'; else grants+=$line$'\\n'; fi
 done
@@ -85,9 +89,11 @@ done
 const PRESENT_PASSWORDS = `
 text() { setting "$@" | sed "s/[\\\\']/\\\\\\\\&/g"; }
 user=$(text USER); root_password=$(text ROOT_PASSWORD); password=$(text PASSWORD); hash=$(text PASSWORD_HASH)
-passwords="alter user if exists root@localhost identified by '$root_password';
-  alter user if exists root@'$(text ROOT_HOST %)' identified by '$root_password';"
-[[ ! $user || ! $password$hash ]] ||
+passwords=''
+[ "$root_then" = "$(root_login "\${root_then%:*}")" ] ||
+  passwords="alter user if exists root@localhost identified by '$root_password';
+    alter user if exists root@'$(text ROOT_HOST %)' identified by '$root_password';"
+[[ ! $user || ! $password$hash || $user_then = "$(user_login "\${user_then%:*}")" ]] ||
   passwords+="alter user if exists '$user'@'$(text USER_HOST %)' identified by \${hash:+password} '$password$hash';"
 [[ $user && $creations != *'CREATE USER '?"$user"?@* ]] && spared=$user || spared=skep_restore`;
 

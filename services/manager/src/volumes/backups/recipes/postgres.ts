@@ -1,4 +1,4 @@
-import { bash, type Recipe } from './recipe.ts';
+import { bash, FINGERPRINT, type Recipe } from './recipe.ts';
 
 /** postmaster.pid has the server's process in line 1, and its port, socket directory and address in lines 4 to 6. */
 const FIND_SERVER = `
@@ -13,7 +13,7 @@ unset PGHOSTADDR PGSERVICE
 export PGUSER PGPASSWORD PGPORT=\${server[3]:-} PGHOST=\${server[4]:-127.0.0.1} PGDATABASE=template1`;
 
 /** The options override the settings of roles and databases. The socket refuses root under peer authentication. */
-const CONNECT = `${FIND_SERVER}
+const CONNECT = `${FIND_SERVER}${FINGERPRINT}
 export PGOPTIONS='-c role=none -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off
   -c synchronous_commit=off -c client_min_messages=error'
 sql() { psql -XAtqw -v ON_ERROR_STOP=1 "$@"; }
@@ -36,47 +36,65 @@ alter role current_user reset all;
 select format('comment on role %I is null', current_user) \gexec`;
 
 /**
- * Edits only the roles, which precede all rows. POSTGRES_USER stays as the entrypoint has made it, with the present
- * password. From version 16, a grantor needs the ADMIN option, which a superuser of another cluster may lack.
+ * Edits only the roles, which precede all rows. POSTGRES_USER exists already, and gets the dump's password only if its
+ * variables are unchanged. From version 16, a grantor needs the ADMIN option, which another superuser may lack.
  */
 const EDIT_ROLES = String.raw`
 quoted=$(sql -c 'select quote_ident(current_user)')
+skipped='DROP|CREATE'
+[ "$login" = "$(fingerprint "$(cut -d: -f1 <<<"$login")" "$PGUSER" "$PGPASSWORD")" ] || skipped+='|ALTER'
 edit_roles() {
   while IFS= read -r line; do
     case $line in
       'GRANT '*' GRANTED BY '*) printf 'DO $g$ BEGIN %s EXCEPTION WHEN insufficient_privilege THEN %s; END $g$;\n' \
         "$line" "$(sed 's/ GRANTED BY .*//' <<<"$line")" ;;
       '\connect '*) printf '%s\n' "$line"; exec cat ;;
-      *) [[ $line =~ ^(DROP|CREATE|ALTER)' ROLE '('IF EXISTS ')?("$quoted"|"$PGUSER")(';'|' WITH ') ]] ||
+      *) [[ $line =~ ^($skipped)' ROLE '('IF EXISTS ')?("$quoted"|"$PGUSER")(';'|' WITH ') ]] ||
         printf '%s\n' "$line" ;;
     esac
   done
 }`;
 
-/** Up to version 13, passwords were MD5 hashes by default. The error line lets the user accept the loss. */
-const LOCKED_OUT = `
-select format('ERROR:  role %I has an MD5 password, which this server refuses. Set POSTGRES_HOST_AUTH_METHOD=md5.',
-  rolname) from pg_authid where rolcanlogin and rolpassword ~ '^md5'
-  and (select bool_or(auth_method = 'scram-sha-256') and not bool_or(auth_method = 'md5') from pg_hba_file_rules)`;
+/** The load may change the password that it logs in with. The copy has no network. */
+const TRUST_LOADER = `
+cd "$PGDATA"
+rules=$(<pg_hba.conf)
+printf '%s trust\\n' 'local all all' 'host all all 127.0.0.1/32' >pg_hba.conf
+sql -c 'select pg_reload_conf()' >/dev/null`;
+
+/** They take effect at the next start. Another version's postgresql.conf may have settings that no longer exist. */
+const RESTORE_FILES = `
+echo "$rules" >pg_hba.conf
+own=$(<postgresql.conf)
+[ -z "$files" ] || base64 -d <<<"$files" | tar -xf -
+[ "$major" = "$(<PG_VERSION)" ] || echo "$own" >postgresql.conf`;
 
 export const POSTGRES: Recipe = {
   // The temporary server has no address, and is never process 1.
   ready: bash(`${FIND_SERVER}
 [[ \${server[5]:-} || \${server[0]:-} = 1 ]] && pg_isready -q || exit 1`),
-  // Without --clean, the dump lacks the encoding, owner and settings of the databases "postgres" and "template1".
+  // Without --clean, the dump lacks the encoding, owner and settings of the databases "postgres" and "template1". Its
+  // fourth line becomes a comment with the major version, the login's fingerprint and the configuration files.
   dump: bash(`${CONNECT}
 closed=$(sql -c 'select datname from pg_database where not datallowconn and not datistemplate')
 [ -z "$closed" ] || fail "The dump would lack the database $closed. Allow connections to it, or use the method pause."
-exec pg_dumpall --no-password --clean --if-exists`),
-  restore: bash(`${CONNECT}${EDIT_ROLES}
-[[ $(read -r; read -r; echo "$REPLY") = '-- PostgreSQL database cluster dump' ]] ||
-  fail 'The backup is not from pg_dumpall. Restore it with the x-backup that made it.'
+cd "$PGDATA"; shopt -s nullglob
+files=$(tar -cf - *.conf *.crt *.key *.pem conf.[d] | base64 | tr -d '\\n')
+login=$(fingerprint $RANDOM$RANDOM "$PGUSER" "$PGPASSWORD")
+pg_dumpall --no-password --clean --if-exists | {
+  for _ in 1 2 3; do read -r line && echo "$line"; done
+  echo "-- $(<PG_VERSION) $login $files"
+  cat
+}`),
+  restore: bash(`${CONNECT}
+{ read -r && read -r title && read -r && read -r _ major login files; } &&
+  [ "$title" = '-- PostgreSQL database cluster dump' ] ||
+  fail 'The backup is not from pg_dumpall. Restore it with the x-backup that made it.'${TRUST_LOADER}${EDIT_ROLES}
 sql >/dev/null <<'SQL'${EMPTY_CLUSTER}
 SQL
 end=$({ edit_roles | tee /dev/fd/3 | sql -d postgres >/dev/null; } 3>&1 | tail -c 64)
-[[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] || fail 'The dump is cut off.'
-sql <<'SQL'${LOCKED_OUT}
-SQL`),
+[[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] ||
+  fail 'The dump is cut off.'${RESTORE_FILES}`),
   check: bash(`${CONNECT}
 sql -0c 'select datname from pg_database where datallowconn and datconnlimit <> -2' | while IFS= read -rd '' name; do
   PGDATABASE=$name sql >/dev/null <<<"select format('select from only %s limit 1', oid::regclass)

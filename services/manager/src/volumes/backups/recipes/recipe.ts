@@ -19,3 +19,10 @@ export interface Recipe {
 export function bash(script: string): readonly string[] {
   return ['bash', '-euo', 'pipefail', '-c', script];
 }
+
+/**
+ * Defines `fingerprint SALT VALUE...`. An image reads its password variables only on an empty volume, so they can be
+ * out of date. A dump records their fingerprint, and a restore sets the password of a variable that has changed since.
+ */
+export const FINGERPRINT = `
+fingerprint() { local sum; sum=$(printf '%s\\0' "$@" | sha256sum); echo "$1:\${sum%% *}"; }`;
