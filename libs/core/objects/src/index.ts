@@ -498,6 +498,7 @@ export {
   isOneOff,
   isOneOffContainer,
   isPreStartStep,
+  NO_HEALTH_CHECK,
   ONE_OFF_LABEL,
   oneOffNameOf,
   type PreStartStep,

@@ -1,5 +1,5 @@
 // One-off runs and pre_start steps run a command in a service's surroundings, without being one of its replicas.
-import type { ContainerSpec, Service, ServiceSpec, TaskSpec } from '@skep/contracts';
+import type { ContainerSpec, HealthConfig, Service, ServiceSpec, TaskSpec } from '@skep/contracts';
 import { emptyPlacement } from '../specs/empty-specs.ts';
 import { NAME_LENGTH_MAX } from '../validation/text-check.ts';
 import { API_SOCKET_LABEL } from './api-socket.ts';
@@ -20,7 +20,7 @@ export interface PreStartStep extends Pick<ContainerSpec, 'image' | 'args' | 'en
   readonly name: string;
 }
 
-const NO_HEALTH_CHECK = {
+export const NO_HEALTH_CHECK: HealthConfig = {
   test: ['NONE'],
   intervalMs: 0,
   timeoutMs: 0,

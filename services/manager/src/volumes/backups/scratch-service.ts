@@ -1,11 +1,12 @@
 // A temporary copy of a service on an operation's staging volumes. It loads a dump, or proves restored data.
 
-import type { ContainerSpec, HealthConfig, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
+import type { ContainerSpec, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
 import {
   DEFAULT_ISOLATION,
   EMPTY_META,
   emptyPlacement,
   isTerminal,
+  NO_HEALTH_CHECK,
   normaliseServiceSpec,
   OPERATION_LABEL,
   resolveStopGracePeriodMs,
@@ -32,14 +33,6 @@ const FLUSH_MS_MIN = 2 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
-const NO_HEALTH_CHECK: HealthConfig = {
-  test: ['NONE'],
-  intervalMs: 0,
-  timeoutMs: 0,
-  startPeriodMs: 0,
-  startIntervalMs: 0,
-  retries: 0,
-};
 
 /** A copy that runs. */
 export interface Copy {
