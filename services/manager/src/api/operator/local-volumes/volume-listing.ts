@@ -26,9 +26,9 @@ import {
 import { divergedNodesOf, findNewerCopy, lostCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { operationOfTemporary } from '../../../volumes/local-volumes/operations/staging.ts';
 
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
-const STAGING_NAME = /^skep-staging-\w+-\d+$/;
 const SET_ASIDE_NAME = /^(.+)\.(?:before|reverted)-\w{8}$/;
 const OPERATION_STATES = { move: 'moving', backup: 'backing-up', restore: 'restoring' } as const;
 
@@ -68,7 +68,7 @@ export function computeLocalVolumes(
   const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
   const containers = Map.groupBy(mounts, ({ name }) => name);
   const named = [...copies.keys()].filter(
-    (name) => (wanted.has(name) || !isAnonymousName(name)) && !STAGING_NAME.test(name),
+    (name) => (wanted.has(name) || !isAnonymousName(name)) && operationOfTemporary(name) === undefined,
   );
   const isShared = ({ name }: Found): boolean => wanted.has(name) && isUsedInScope(view, caller, 'local-volume', name);
   return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]

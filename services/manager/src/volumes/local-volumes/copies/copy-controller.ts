@@ -4,7 +4,6 @@ import {
   currentCopyOf,
   deepEqual,
   formerCopiesOf,
-  OPERATION_LABEL,
   VOLUME_COPY_OF_LABEL,
   withCopyRecords,
   withIdentifiedCopy,
@@ -18,6 +17,7 @@ import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import { operationsOf } from '../operations/operation-records.ts';
+import { operationOfTemporary } from '../operations/staging.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { type NodeVolume, VolumeNode } from '../volume-node.ts';
 import { directoryOfVolumes, type RunOnNode, readStamps, writeStamps } from './stamps.ts';
@@ -147,9 +147,9 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
   ): Promise<void> {
     await this.onEach(engines, signal, async (engine, within) => {
       const node = new VolumeNode(engine, within);
-      for (const { name, labels } of await node.list()) {
-        const id = labels[OPERATION_LABEL];
-        if (id === undefined || !name.startsWith('skep-staging-') || !isOver(id)) continue;
+      for (const { name } of await node.list()) {
+        const id = operationOfTemporary(name);
+        if (id === undefined || !isOver(id)) continue;
         for (const helper of await node.helpersOf(id)) await node.removeHelper(helper);
         await node.removeIfUnused(name);
       }

@@ -24,6 +24,11 @@ export function temporaryNameOf(operationId: string, index: number): string {
   return `skep-staging-${operationId}-${index}`;
 }
 
+/** The operation's ID. A volume that the engine has created for a late container lacks the operation's label. */
+export function operationOfTemporary(name: string): string | undefined {
+  return /^skep-staging-(\w+)-\d+$/.exec(name)?.[1];
+}
+
 /** The target node's volume whose data is to be installed: a staging volume, or the copy that an undo returns to. */
 export function stagedNameOf(operation: VolumeOperation, volume: string): string {
   const copies = operation.kind === 'restore' ? RESTORE_STATE.read(operation).copies : [];
