@@ -18,7 +18,7 @@ import {
   startScratchService,
   stopScratchService,
 } from './scratch-service.ts';
-import { type CommandResult, runInTask } from './task-commands.ts';
+import { repeatInTask } from './task-commands.ts';
 import { policyOf } from './volume-policies.ts';
 
 const RETRY_MS = 2_000;
@@ -48,10 +48,10 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 
 /** A check is repeated while the server may still be starting. */
 export async function runChecks(run: OperationRun, { task, isReady }: Copy, checks: Checks): Promise<void> {
+  const limitMs = isReady ? 0 : SERVER_START_MS_MAX;
   for (const command of checks) {
-    let last: CommandResult = { exitCode: 0, errors: '' };
-    const passes = async (): Promise<boolean> => (last = await runInTask(run, task, command)).exitCode === 0;
-    if (await run.waitUntil(passes, isReady ? 0 : SERVER_START_MS_MAX, RETRY_MS)) continue;
+    const last = await repeatInTask(run, task, command, { isFinal: (code) => code === 0, limitMs, periodMs: RETRY_MS });
+    if (last.exitCode === 0) continue;
     const errors = last.errors && `: ${run.quote(last.errors)}`;
     throw new OperationFailure(
       `The check command exited with code ${last.exitCode} on the restored data${errors}. ` +

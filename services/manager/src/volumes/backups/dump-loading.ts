@@ -45,6 +45,7 @@ export async function loadDump(
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
     if (exitCode === 0 && loss !== undefined) throw loss;
+    // This also reads a last line that has no line break.
     const errors = exec.errors();
     if (exitCode !== 0 || !isComplete) {
       const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;

@@ -1,4 +1,5 @@
 // Commands of a policy whose exit code is all that counts.
+import { mustExist } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
@@ -14,13 +15,31 @@ const NOT_YET = 1;
 /** As for a command that ends with its container. */
 const KILLED = 137;
 
-export interface CommandResult {
+interface CommandResult {
   readonly exitCode: number;
   /** The end of the error output, without a full stop. */
   readonly errors: string;
 }
 
-export async function runInTask(run: OperationRun, task: Task, command: readonly string[]): Promise<CommandResult> {
+interface Repetition {
+  readonly isFinal: (exitCode: number) => boolean;
+  readonly limitMs: number;
+  readonly periodMs: number;
+}
+
+/** Runs a command until its exit code is final or the time is up, and at least once. Returns the last result. */
+export async function repeatInTask(
+  run: OperationRun,
+  task: Task,
+  command: readonly string[],
+  { isFinal, limitMs, periodMs }: Repetition,
+): Promise<CommandResult> {
+  let last: CommandResult | undefined;
+  await run.waitUntil(async () => isFinal((last = await runInTask(run, task, command)).exitCode), limitMs, periodMs);
+  return mustExist(last, "a command's result");
+}
+
+async function runInTask(run: OperationRun, task: Task, command: readonly string[]): Promise<CommandResult> {
   const engine = run.context.pool.engine(task.nodeId);
   const id = task.status.container?.containerId ?? '';
   const exec = await execInContainer(engine, id, withPipefail(command), run.signal).catch((error: unknown) => {
@@ -53,12 +72,8 @@ export async function whyNotReady(
   { ready }: Recipe,
   limitMs: number,
 ): Promise<string | undefined> {
-  let last: CommandResult = { exitCode: NOT_YET, errors: '' };
-  await run.waitUntil(
-    async () => (last = await runInTask(run, task, ready)).exitCode !== NOT_YET,
-    limitMs,
-    READY_POLL_MS,
-  );
+  const isFinal = (code: number): boolean => code !== NOT_YET;
+  const last = await repeatInTask(run, task, ready, { isFinal, limitMs, periodMs: READY_POLL_MS });
   if (last.exitCode === 0) return undefined;
   const errors = last.errors && `: ${run.quote(last.errors)}`;
   if (last.exitCode === NOT_YET) return `was not ready within ${limitMs / 60_000} min${errors}.`;
