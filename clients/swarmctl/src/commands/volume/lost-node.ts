@@ -1,5 +1,5 @@
 import type { LocalVolume, VolumeOperation } from '@skep/contracts';
-import { hostnameOf, hostPathOf, readOnlyAdvice } from '@skep/objects';
+import { hostnameOf } from '@skep/objects';
 import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -10,6 +10,7 @@ import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 import { describeSnapshot } from '../../output/volumes/volume-snapshots.ts';
 import { followOperation } from '../../wait/volume-operation.ts';
 import { mustListPinnedVolumes } from '../node/node-volumes.ts';
+import { refillFolders } from './lost-folders.ts';
 
 interface LostNodeFlags {
   readonly node?: string;
@@ -27,9 +28,10 @@ export async function restoreLostNode(
   flags: LostNodeFlags,
   terminal: Terminal,
 ): Promise<void> {
-  const volumes = await lostVolumes(connection, reference);
+  const lost = await lostVolumes(connection, reference);
   if (flags.node !== undefined) await connection.control.getNode({ reference: flags.node }, READ);
-  if (volumes.length === 0) return printLine(terminal.err, `No volume is pinned to node ${reference}.`);
+  if (lost.length === 0) return printLine(terminal.err, `No volume is pinned to node ${reference}.`);
+  const volumes = await refillFolders(connection, lost, terminal);
   const failures: Failures = new Map();
   const unhealthy: string[] = [];
   for (const operation of await startRestores(connection, volumes, { node: flags.node ?? '', failures }, terminal)) {
@@ -57,7 +59,7 @@ async function startRestores(
   terminal: Terminal,
 ): Promise<readonly VolumeOperation[]> {
   const started: VolumeOperation[] = [];
-  for (const { name, labels, driverOptions } of volumes) {
+  for (const { name } of volumes) {
     if (started.some((operation) => operation.volumes.includes(name))) continue;
     try {
       const request = { name, node, snapshot: '', source: '' };
@@ -71,7 +73,7 @@ async function startRestores(
       warn(terminal, ...warnings);
     } catch (error) {
       if (!isAboutVolume(error)) throw error;
-      failures.set(name, error.message + (hostPathOf({ labels, driverOptions }) ? '' : readOnlyAdvice(labels)));
+      failures.set(name, error.message);
     }
   }
   return started;

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { aNode, anId } from '@skep/objects/testing';
+import { aCluster, aNode, aService, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
@@ -46,7 +46,7 @@ beforeEach(async () => {
   calls = [];
   manager.backups.restoreVolume = async ({ name, node }) => {
     calls.push(`restore ${name} ${node}`.trim());
-    if (name === 'bare') throw new RpcError('not-found', 'There is no backup.');
+    if (name === 'bare' || name === 'initdb') throw new RpcError('not-found', 'There is no backup.');
     return { operation: operationOn(name === 'db' ? ['db', 'wal'] : [name]), snapshot: SNAPSHOT, warnings: [] };
   };
   endOperations();
@@ -138,6 +138,30 @@ describe('--lost-node', () => {
     expect(err).toMatch(
       /db, wal from backup .*about a minute ago[^]*no backup[^]*full[^]*not restored: bare, files\.\n$/,
     );
+  });
+
+  it.each([
+    ['beside saved data', { db: ['db'], initdb: ['db'] }, 'release initdb,restore db,watch db', 0],
+    ['unless its service waits for other data', { bare: ['db'], initdb: ['db'] }, 'restore bare,restore initdb', 1],
+  ])("refills a project's folder without a backup, %s", async (_, users, expected, exitCode) => {
+    addNode('w1', 'down');
+    pinned(Object.keys(users));
+    const { volumes } = await manager.volumePins.listLocalVolumes();
+    for (const one of volumes)
+      Object.assign(one, { services: users[one.name] ?? [] }, one.name === 'db' && { backedUpAtMs: 1 });
+    const project = { stack: 'shop', path: './initdb', filesId: 'a', isFile: false, overwriteId: '', foundOn: [] };
+    const mounts = [{ type: 'volume', source: 'initdb', target: '/d', readOnly: false, tmpfsSizeBytes: 0, project }];
+    manager.services.set('db', aService({ spec: { task: { container: { mounts } } } }));
+    const addressPools = { subnets: 1, subnetsFree: 1, obstacles: [], warnings: [] };
+    manager.operations.getCluster = async () => ({ cluster: aCluster(), addressPools });
+    manager.volumePins.releaseVolume = async ({ name }) => (calls.push(`release ${name}`), { formerHostname: 'w1' });
+    endOperations({});
+    const { code, err } = await swarmctl('restore --lost-node w1');
+    expect([calls.join(), code, err.includes("filled with the project's ./initdb")]).toEqual([
+      expected,
+      exitCode,
+      code === 0,
+    ]);
   });
 
   it.each(['w1', anId('w1')])('finds a removed node as %s, and restores on the chosen one', async (reference) => {

@@ -1,0 +1,47 @@
+// A lost node's volumes that have the project's files and no backup. A new one gets those files like the first did.
+import type { LocalVolume } from '@skep/contracts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import type { Connection } from '../../client/connection.ts';
+import { listServices, READ } from '../../client/listing.ts';
+import { REPOSITORY_CALL } from '../../client/repository-call.ts';
+
+/**
+ * Releases such volumes, and returns the others. One stays if another node has a copy to adopt, or if its services have
+ * to wait for the node anyway.
+ */
+export async function refillFolders(
+  { control, backups, volumePins }: Connection,
+  lost: readonly LocalVolume[],
+  terminal: Terminal,
+): Promise<readonly LocalVolume[]> {
+  const mounts = (await listServices(control)).flatMap(({ service }) => service.spec.task.container.mounts);
+  const pathOf = ({ name }: LocalVolume): string | undefined =>
+    mounts.find(({ source, project }) => source === name && project?.filesId)?.project?.path;
+  const folders = lost.filter((one) => pathOf(one) && one.copies.every(({ nodeId }) => nodeId === one.nodeId));
+  if (folders.length === 0) return lost;
+  const hasRepository = (await control.getCluster({}, READ)).cluster.backups !== undefined;
+  const unsaved: LocalVolume[] = [];
+  for (const volume of lost) {
+    // A pin that was restored with the cluster's state may not know of the later backups.
+    const isSaved =
+      volume.backedUpAtMs !== undefined ||
+      (hasRepository && (await backups.listVolumeBackups({ name: volume.name }, REPOSITORY_CALL)).snapshots.length > 0);
+    if (!isSaved) unsaved.push(volume);
+  }
+  const waiting = unsaved.flatMap((one) => (folders.includes(one) ? [] : one.services));
+  const refilled = unsaved.filter(
+    (one) => folders.includes(one) && !one.services.some((name) => waiting.includes(name)),
+  );
+  for (const volume of refilled) {
+    const { name, hostname } = volume;
+    await volumePins.releaseVolume({ name }, READ);
+    warn(
+      terminal,
+      `${name} has no backup, so it is filled with the project's ${pathOf(volume)} again. What containers wrote there ` +
+        `is only on node ${hostname}. If that returns, "swarmctl volume adopt ${name} ${hostname}" goes back to it.`,
+    );
+    printLine(terminal.out, name);
+  }
+  return lost.filter((one) => !refilled.includes(one));
+}
