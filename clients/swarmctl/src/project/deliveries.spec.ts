@@ -11,8 +11,8 @@ it.each([
   const running = new Map([['web', { task: { container: { mounts: [mountOf('1')] } } }]]);
   if (source === 'removed_keys') running.clear();
   const plan = new MountPlan({ folders: { project: '/shop', home: '/' }, running, volumes });
-  plan.deliveries.push({ mount: mountOf('2'), services: ['web'], forced: [] });
+  plan.deliveries.push({ mount: mountOf('2'), set: { entries: [] }, services: ['web'], forced: [] });
   const stacks = { spreadFiles: async () => ({ nodeIds: [] }) };
-  await reviseDeliveries({ stacks }, plan, { kindOf: () => 'folder' });
+  await reviseDeliveries({ stacks }, plan, { kindOf: () => 'folder', trackedIn: async () => undefined });
   expect(plan.problems).toEqual([{ kind: 'refused', message: expect.stringContaining(remedy) }]);
 });

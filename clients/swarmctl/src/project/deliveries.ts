@@ -1,14 +1,27 @@
 // Brings a project's files to the nodes, before any service is changed.
+import { posix } from 'node:path';
 import { FileChannel, idOfSet, type Message, sendFiles } from '@skep/adapter-docker/transfer';
 import { messageOf } from '@skep/base';
 import type { LocalVolumeCopy, Mount, Node, SpreadFilesResponse } from '@skep/contracts';
-import { describeUnapplied, folderOfVolume, hasWorker, hostnameOf, isDigest, type SentFile } from '@skep/objects';
-import { CliError } from '../cli/cli-error.ts';
+import type { Problem } from '@skep/deploy';
+import {
+  describeUnapplied,
+  type FileSet,
+  folderOfVolume,
+  hasWorker,
+  hostnameOf,
+  isDigest,
+  NOTHING_UNAPPLIED,
+  pathWithin,
+  type SentFile,
+} from '@skep/objects';
+import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { dialNode } from '../client/node-engine.ts';
 import type { Delivery, MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
-import { type Deployed, reviseSet } from './checkout-differences.ts';
+import { reviseReadOnly, reviseWritable } from './checkout-differences.ts';
+import { namesOf, withMarks } from './folder-edits.ts';
 
 const SPREAD = { deadlineMs: 30 * 60_000 };
 const UPLOAD_ATTEMPTS_MAX = 3;
@@ -19,42 +32,51 @@ export async function reviseDeliveries(connection: Connection, plan: MountPlan, 
     const { source, project } = delivery.mount;
     const previousId = previousIdOf(plan, delivery);
     if (previousId === project.filesId || disk.kindOf(plan.resolve(project.path)) !== 'folder') continue;
-    const deployed = await readDeployed(connection, plan, source, previousId);
-    // After "stack rm", only the volume knows whether it was given files.
-    const mayHaveFiles =
-      isDigest(previousId) || (source !== '' && !plan.runningMounts().some((one) => one.source === source));
-    const isUnknown = mayHaveFiles && !deployed.previous && (source === '' || deployed.hasSilentCopy);
-    if (isUnknown && !delivery.forced.includes('')) {
-      const remedy = source === '' ? `replace them with "--overwrite ${project.path}"` : `restore the volume ${source}`;
-      const message =
-        `cannot update ${project.path}: no node that answers has its last files, which may include some that Git ` +
-        `ignores. Try again when the nodes are back, or ${remedy}.`;
-      plan.problems.push({ kind: 'refused', message });
-      continue;
-    }
     try {
-      const set = reviseSet(plan, disk, delivery, deployed);
-      plan.revise(delivery, set, source !== '' && set.entries.length === 0 ? previousId : idOfSet(set));
+      const set = await revise(connection, plan, disk, delivery);
+      if (set) plan.revise(delivery, set, source !== '' && set.entries.length === 0 ? previousId : idOfSet(set));
     } catch (error) {
+      if (isFailedCall(error)) throw error;
       plan.problems.push({ kind: 'invalid', message: `cannot send ${project.path}: ${messageOf(error)}.` });
     }
   }
 }
 
-async function readDeployed(
+/** Undefined if it has added a problem to the plan. */
+async function revise(
   connection: Connection,
   plan: MountPlan,
-  volume: string,
-  filesId: string,
-): Promise<Deployed> {
+  disk: ProjectDisk,
+  delivery: Delivery,
+): Promise<FileSet | undefined> {
+  const { source, project } = delivery.mount;
+  const previousId = previousIdOf(plan, delivery);
+  const tracked = source === '' ? undefined : await disk.trackedIn(plan.resolve(project.path), namesOf(delivery.set));
+  const marked = withMarks(delivery.set, (name) => tracked?.has(name) === true);
+  if (idOfSet(marked) === previousId) return marked;
   const ask = (nodeId: string, message: Message): Promise<Message | undefined> =>
     withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).catch(() => undefined);
-  let previous: Deployed['previous'];
-  for (const holder of await holdersOf(connection, plan, filesId))
-    previous ??= (await ask(holder, { listSet: filesId }))?.fileSet;
-  const answers = await Promise.all(copiesOf(plan, volume).map(({ nodeId }) => ask(nodeId, { listVolume: volume })));
-  const volumes = answers.flatMap((answer) => answer?.volumeFiles ?? []);
-  return { previous, volumes, hasSilentCopy: answers.includes(undefined) || hasSilentCopy(plan, volume) };
+  let previous: FileSet | undefined;
+  for (const holder of await holdersOf(connection, plan, previousId))
+    previous ??= (await ask(holder, { listSet: previousId }))?.fileSet;
+  // After "stack rm", only the volume knows whether it was given files.
+  const copies = previous ? [] : copiesOf(plan, source);
+  const answers = await Promise.all(copies.map(({ nodeId }) => ask(nodeId, { listVolume: source })));
+  const mayHaveFiles =
+    isDigest(previousId) || (source !== '' && !plan.runningMounts().some((one) => one.source === source));
+  const isSilent = source === '' || answers.includes(undefined) || hasSilentCopy(plan, source);
+  if (mayHaveFiles && !previous && isSilent && !delivery.forced.includes('')) {
+    const remedy = source === '' ? `replace them with "--overwrite ${project.path}"` : `restore the volume ${source}`;
+    const message =
+      `cannot update ${project.path}: no node that answers has its last files, which may include some that this ` +
+      `checkout lacks. Try again when the nodes are back, or ${remedy}.`;
+    plan.problems.push({ kind: 'refused', message });
+    return undefined;
+  }
+  if (source === '') return reviseReadOnly(plan, disk, delivery, previous);
+  const given = answers.flatMap((answer) => answer?.volumeFiles?.given ?? []);
+  const hasCopy = plan.facts.volumes.some((one) => one.name === source && one.copies.length > 0);
+  return reviseWritable(plan, disk, delivery, { previous, given, isFirstFill: !hasCopy && !isSilent });
 }
 
 /** The data of a removed node counts too, since a restore brings it back. */
@@ -83,36 +105,52 @@ function copiesOf({ facts }: MountPlan, volume: string): readonly LocalVolumeCop
   );
 }
 
-/** The edits that the volumes' nodes will not apply. With `grants`, those nodes remember the forced ones. */
-export async function compareVolumes(
+/**
+ * Asks the volumes' nodes which edits they would not apply, and returns the conflicts among them. With `grants`, those
+ * nodes remember the forced ones.
+ */
+export async function findConflicts(
   connection: Connection,
   plan: MountPlan,
-  grants: boolean,
-): Promise<readonly string[]> {
-  const asked = plan.deliveries.flatMap(({ mount, set, forced }) => {
-    const overwriteId = grants && forced.length > 0 ? mount.project.overwriteId : '';
+  { grants, warn }: { readonly grants: boolean; readonly warn: (text: string) => void },
+): Promise<readonly Problem[]> {
+  const asked = plan.deliveries.flatMap((delivery) => {
+    const { mount, set } = delivery;
+    const folder = folderOfVolume(mount);
+    const overwriteId = grants && delivery.forced.length > 0 ? mount.project.overwriteId : '';
     if (overwriteId !== '' && hasSilentCopy(plan, mount.source)) {
       throw new CliError(
         'failed',
         `Cannot overwrite files of ${mount.source}: its node does not answer. Try again later.`,
       );
     }
-    const message = { fileSet: set, compare: { volume: mount.source, forced, overwriteId } };
-    return copiesOf(plan, mount.source).map(({ nodeId, hostname }, _, copies) =>
-      withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).then(
-        ({ unapplied }) =>
-          (unapplied ? describeUnapplied(unapplied, folderOfVolume(mount)) : []).map((text) =>
-            copies.length > 1 ? `On node ${hostname}: ${text}` : text,
-          ),
+    const message = { fileSet: set, compare: { volume: mount.source, forced: delivery.forced, overwriteId } };
+    return copiesOf(plan, mount.source).map(async ({ nodeId, hostname }, _, copies) => {
+      const answer = await withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).catch(
         (cause: unknown) => {
           const problem = `Cannot compare ${mount.project.path} with its copy on node ${hostname}: ${messageOf(cause)}`;
           if (overwriteId !== '') throw new CliError('failed', problem, { cause });
-          return [problem];
+          warn(problem);
         },
-      ),
-    );
+      );
+      const { conflicts, databases } = answer?.unapplied ?? NOTHING_UNAPPLIED;
+      const place = copies.length > 1 ? `On node ${hostname}: ` : '';
+      for (const text of describeUnapplied({ conflicts: [], databases }, folder)) warn(place + text);
+      return describeUnapplied({ conflicts, databases: [] }, folder).map(
+        (text) => `${place}${text} ${wayToKeep(delivery, conflicts[0] ?? '')}`,
+      );
+    });
   });
-  return [...new Set((await Promise.all(asked)).flat())];
+  return (await Promise.all(asked)).flat().map((message) => ({ kind: 'refused', message }));
+}
+
+function wayToKeep({ mount, services }: Delivery, name: string): string {
+  const inner = pathWithin(`/${mount.volume?.subpath ?? ''}`, `/${name}`);
+  const place = inner === undefined ? 'SERVICE:PATH' : `${services[0]}:${posix.join(mount.target, inner)}`;
+  return (
+    `To keep what it wrote, undo your change, or fetch it with "swarmctl cp ${place} DESTINATION" and merge it into ` +
+    'your file first.'
+  );
 }
 
 /** Returns the files that this machine had to send. Throws CliError if a node that runs the services lacks any. */

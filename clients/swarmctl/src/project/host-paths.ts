@@ -110,7 +110,7 @@ function report(
     plan.warnOnce(
       use,
       `several replicas write to ${use.source}, and each node has its own. To run them all with one, set ` +
-        '"x-pin: true"',
+        '"x-pin: true". To keep it so, set it to false',
     );
   }
   if (isDeferred && !use.readOnly) {

@@ -148,6 +148,11 @@ export class MountPlan {
     this.lines.push({ isNew, text: `${use.service}: ${use.path} at ${use.target} ${text}` });
   }
 
+  /** For what this deploy does, if that needs no action. */
+  note({ service }: Pick<HostMount, 'service'>, text: string): void {
+    this.lines.push({ isNew: true, text: `${service}: ${text}.` });
+  }
+
   warn({ place }: HostMount, text: string): void {
     this.warnings.add(`${place}: ${text}.`);
   }

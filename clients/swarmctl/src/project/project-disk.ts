@@ -2,16 +2,10 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import path from 'node:path';
-import {
-  FILL_RECORD_NAME,
-  formatBytes,
-  pathWithin,
-  PROJECT_BYTES_MAX,
-  PROJECT_FILES_MAX,
-  type SentEntry,
-  type SentFile,
-} from '@skep/objects';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { FILL_RECORD_NAME, pathWithin, type SentEntry, type SentFile } from '@skep/objects';
 import { filterIgnored, findProjectRoot, listIgnored, listTracked } from './git-files.ts';
+import { SizeLimit } from './size-limit.ts';
 
 /** They only keep a folder in Git, or are a file manager's. */
 export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.DS_Store'];
@@ -19,6 +13,8 @@ export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.DS_Store'];
 const DATABASE_MARKER = /^(PG_VERSION|ibdata1|aria_log_control|WiredTiger|MANIFEST-\d{6}|chunks_head)$/;
 const DATABASE_FILE = /(\.\w+-(wal|shm|journal)|\.rdb|\.aof(\.manifest)?)$/;
 const SQLITE_HEADER = 'SQLite format 3\0';
+const PROGRAM_HEADERS = ['#!', '\x7fELF'];
+const BUSY_MS_MAX = 200;
 
 export type PathKind = 'missing' | 'file' | 'folder' | 'special';
 
@@ -31,6 +27,7 @@ export interface Scan {
 interface Found {
   readonly path: string;
   readonly kind: SentEntry['kind'];
+  readonly bytes: number;
   readonly reason?: string | undefined;
 }
 
@@ -40,15 +37,18 @@ export class ProjectDisk {
   readonly locations = new Map<string, string>();
   private readonly project: string;
   private readonly root: string;
+  /** By repository. */
   private readonly ignored = new Map<string, ReadonlySet<string>>();
+  private readonly tracked = new Map<string, ReadonlySet<string>>();
   private readonly tops = new Map<string, string>();
   private readonly files = new Map<string, Omit<SentFile, 'path'>>();
-  private readonly counted = new Set<string>();
-  private readonly totals = { files: 0, folders: 0, bytes: 0 };
+  private readonly limit: SizeLimit;
+  private busySinceMs = 0;
 
   constructor({ project, home }: { readonly project: string; readonly home: string }) {
     this.project = fs.realpathSync(project);
     this.root = findProjectRoot(this.project, fs.existsSync(home) ? fs.realpathSync(home) : home);
+    this.limit = new SizeLimit(this.project);
   }
 
   kindOf(source: string): PathKind {
@@ -59,7 +59,7 @@ export class ProjectDisk {
   }
 
   /** Throws unless the path may be sent, or has nothing to send. */
-  check(source: string, isWritable: boolean): void {
+  async check(source: string, isWritable: boolean): Promise<void> {
     const kind = this.kindOf(source);
     if (kind === 'special')
       throw new Error('it is a socket or a device. Mount the absolute path that it has on the nodes');
@@ -72,31 +72,29 @@ export class ProjectDisk {
       );
     }
     if (kind === 'file') fs.accessSync(real, fs.constants.R_OK);
-    else if (isWritable) this.hasFiles(real);
+    else if (isWritable) await this.hasFiles(real);
   }
 
   /** Whether a writable mount of the folder would bring any of the project's files. */
-  hasFiles(source: string): boolean {
+  async hasFiles(source: string): Promise<boolean> {
     if (this.kindOf(source) !== 'folder') return false;
-    for (const found of this.walk(fs.realpathSync(source), '', true, [])) if (isContent(found)) return true;
+    for await (const found of this.walk(fs.realpathSync(source), '', true, [])) if (isContent(found)) return true;
     return false;
   }
 
-  isIgnored(source: string): boolean {
+  isIgnored(source: string): Promise<boolean> {
     return this.ignores(fs.realpathSync(source));
   }
 
-  /** Those of the names in a folder that Git tracks, or would ignore. They need not exist. */
-  select(source: string, names: readonly string[], state: 'tracked' | 'ignored'): ReadonlySet<string> {
-    const real = fs.realpathSync(source);
-    const byTop = Map.groupBy(
-      names.map((name) => path.join(real, name)),
-      (one) => this.topOf(path.dirname(one)),
-    );
-    const found = new Set(
-      [...byTop].flatMap(([top, paths]) => (state === 'tracked' ? listTracked(top) : filterIgnored(top, paths))),
-    );
-    return new Set(names.filter((name) => found.has(path.join(real, name))));
+  /** Those of the names in a folder that Git tracks. They need not exist. Undefined outside a repository. */
+  async trackedIn(source: string, names: readonly string[]): Promise<ReadonlySet<string> | undefined> {
+    if (!fs.existsSync(path.join(await this.topOf(fs.realpathSync(source)), '.git'))) return undefined;
+    return this.select(source, names, (top) => cached(this.tracked, top, listTracked));
+  }
+
+  /** Those of the names in a folder that Git would ignore. They need not exist. */
+  ignoredIn(source: string, names: readonly string[]): Promise<ReadonlySet<string>> {
+    return this.select(source, names, async (top, paths) => new Set(await filterIgnored(top, paths)));
   }
 
   isDatabase(file: string): boolean {
@@ -104,30 +102,74 @@ export class ProjectDisk {
     const head = Buffer.alloc(SQLITE_HEADER.length);
     fs.readSync(handle, head);
     fs.closeSync(handle);
-    return head.toString('latin1') === SQLITE_HEADER || DATABASE_FILE.test(file);
+    return isDatabase(file, head);
   }
 
   /** A writable folder leaves out what looks like data. `skipped` are paths in it that have mounts of their own. */
-  scan(source: string, isWritable: boolean, skipped: readonly string[]): Scan {
+  async scan(source: string, isWritable: boolean, skipped: readonly string[]): Promise<Scan> {
     const kind = this.kindOf(source);
     if (kind === 'missing') return { entries: [], left: [] };
-    this.check(source, isWritable);
-    const real = fs.realpathSync(source);
-    if (kind === 'file') return { entries: [this.read(this.count(real, 'file'), path.basename(source))], left: [] };
+    await this.check(source, isWritable);
+    const top = fs.realpathSync(source);
     const found: Found[] = [];
-    for (const one of this.walk(real, '', isWritable, skipped)) {
-      if (one.reason === undefined) this.count(path.join(real, one.path), one.kind);
+    const walk =
+      kind === 'file' ? [{ path: '', kind, bytes: fs.statSync(top).size }] : this.walk(top, '', isWritable, skipped);
+    for await (const one of walk as AsyncIterable<Found>) {
+      const { path: name, bytes, reason } = one;
+      if (reason === undefined) this.limit.add({ top, name, bytes, isFolder: one.kind === 'folder', isWritable });
       found.push(one);
     }
+    // Before anything is read, so that too much is refused quickly.
+    this.limit.check();
+    if (kind === 'file') return { entries: [this.read(top, path.basename(source))], left: [] };
     const sent = isWritable && !found.some(isContent) ? [] : found.filter(({ reason }) => reason === undefined);
-    const entries = sent.map(({ kind: own, path: name }): SentEntry => {
-      if (own === 'link') return { path: name, kind: own, target: fs.readlinkSync(path.join(real, name)) };
-      return own === 'file' ? this.read(path.join(real, name), name) : { path: name, kind: own };
-    });
+    const entries: SentEntry[] = [];
+    for (const { kind: own, path: name } of sent) {
+      await this.letOthersRun();
+      const absolute = path.join(top, name);
+      if (own === 'link') entries.push({ path: name, kind: own, target: fs.readlinkSync(absolute) });
+      else entries.push(own === 'file' ? this.read(absolute, name) : { path: name, kind: own });
+    }
     return { entries, left: found.flatMap(({ path: name, reason }) => (reason ? [{ path: name, reason }] : [])) };
   }
 
-  private *walk(top: string, name: string, isWritable: boolean, skipped: readonly string[]): Generator<Found> {
+  /** Blocking calls are the quickest, but the manager closes a connection whose pings stay unanswered. */
+  private async letOthersRun(): Promise<void> {
+    if (performance.now() - this.busySinceMs < BUSY_MS_MAX) return;
+    await nextTurn();
+    this.busySinceMs = performance.now();
+  }
+
+  /** Asks each repository about its own paths. */
+  private async select(
+    source: string,
+    names: readonly string[],
+    ask: (top: string, paths: readonly string[]) => Promise<ReadonlySet<string>>,
+  ): Promise<ReadonlySet<string>> {
+    const real = fs.realpathSync(source);
+    const asked = [];
+    for (const name of names) {
+      const absolute = path.join(real, name);
+      asked.push({ name, absolute, top: await this.topOf(path.dirname(absolute)) });
+    }
+    const selected = new Set<string>();
+    for (const [top, some] of Map.groupBy(asked, (one) => one.top)) {
+      const found = await ask(
+        top,
+        some.map(({ absolute }) => absolute),
+      );
+      for (const { name, absolute } of some) if (found.has(absolute)) selected.add(name);
+    }
+    return selected;
+  }
+
+  private async *walk(
+    top: string,
+    name: string,
+    isWritable: boolean,
+    skipped: readonly string[],
+  ): AsyncGenerator<Found> {
+    await this.letOthersRun();
     const absolute = path.join(top, name);
     const stats = fs.lstatSync(absolute, { throwIfNoEntry: false });
     if (stats === undefined)
@@ -136,8 +178,9 @@ export class ProjectDisk {
     const names = kind !== 'folder' ? [] : isWritable ? namesIn(absolute) : fs.readdirSync(absolute);
     if (name === '' && names?.length === 0) return;
     const isSpecial = kind === 'file' && !stats.isFile();
-    const reason = isSpecial ? 'not a regular file' : isWritable ? this.whyData(absolute, names) : undefined;
-    if (name !== '' || reason !== undefined) yield { path: name, kind, reason };
+    const reason = isSpecial ? 'not a regular file' : isWritable ? await this.whyData(absolute, names) : undefined;
+    if (name !== '' || reason !== undefined)
+      yield { path: name, kind, bytes: kind === 'file' ? stats.size : 0, reason };
     for (const child of reason === undefined ? (names ?? []).toSorted() : []) {
       const inner = path.posix.join(name, child);
       if (child === '.git' || inner.startsWith(FILL_RECORD_NAME) || skipped.includes(inner)) continue;
@@ -145,50 +188,36 @@ export class ProjectDisk {
     }
   }
 
-  private whyData(absolute: string, names: readonly string[] | undefined): string | undefined {
-    if (this.ignores(absolute)) return 'ignored by Git';
+  private async whyData(absolute: string, names: readonly string[] | undefined): Promise<string | undefined> {
+    if (await this.ignores(absolute)) return 'ignored by Git';
     if (names === undefined) return 'not readable';
     return names.some((name) => DATABASE_MARKER.test(name)) ? 'a database' : undefined;
   }
 
-  private ignores(real: string): boolean {
+  private async ignores(real: string): Promise<boolean> {
     if (!pathWithin(this.root, real) || real === this.project) return false;
-    return this.ignoredIn(path.dirname(real)).has(real) || this.ignores(path.dirname(real));
+    return (await this.isListed(real)) || this.ignores(path.dirname(real));
   }
 
-  private ignoredIn(folder: string): ReadonlySet<string> {
-    const top = this.topOf(folder);
-    const list = this.ignored.get(top) ?? new Set(listIgnored(top));
-    this.ignored.set(top, list);
-    return list;
+  /** Whether the repository around the path lists it as ignored. */
+  private async isListed(real: string): Promise<boolean> {
+    return (await cached(this.ignored, await this.topOf(path.dirname(real)), listIgnored)).has(real);
   }
 
   /** The root of the repository that the folder belongs to, which may be a submodule. */
-  private topOf(folder: string): string {
+  private async topOf(folder: string): Promise<string> {
+    const known = this.tops.get(folder);
+    if (known !== undefined) return known;
+    await this.letOthersRun();
     const parent = path.dirname(folder);
-    const isTop = (): boolean =>
+    const isTop =
       !pathWithin(this.root, folder) ||
       fs.existsSync(path.join(folder, '.git')) ||
       // A repository says nothing about the files of a project that it ignores as a whole.
-      (folder === this.project && (this.ignoredIn(parent).has(folder) || this.ignores(parent)));
-    const top = this.tops.get(folder) ?? (isTop() ? folder : this.topOf(parent));
+      (folder === this.project && ((await this.isListed(folder)) || (await this.ignores(parent))));
+    const top = isTop ? folder : await this.topOf(parent);
     this.tops.set(folder, top);
     return top;
-  }
-
-  /** Before anything is read, so that too much is refused quickly. */
-  private count(absolute: string, kind: Found['kind']): string {
-    if (this.counted.has(absolute)) return absolute;
-    this.counted.add(absolute);
-    const { totals } = this;
-    totals[kind === 'folder' ? 'folders' : 'files'] += 1;
-    if (kind === 'file') totals.bytes += fs.statSync(absolute).size;
-    if (Math.max(totals.files, totals.folders) <= PROJECT_FILES_MAX && totals.bytes <= PROJECT_BYTES_MAX)
-      return absolute;
-    throw new Error(
-      `a stack can send ${PROJECT_FILES_MAX.toLocaleString('en')} files and ${formatBytes(PROJECT_BYTES_MAX)}. ` +
-        'Put code in the image, and add folders with data to .gitignore',
-    );
   }
 
   private read(absolute: string, name: string): SentFile {
@@ -196,15 +225,38 @@ export class ProjectDisk {
     if (file === undefined) {
       const bytes = fs.readFileSync(absolute);
       const digest = createHash('sha256').update(bytes).digest('hex');
-      // Only what does not depend on the umask of a usual checkout.
-      const { mode: given } = fs.statSync(absolute);
-      const mode = (given & 0o100 ? 0o755 : 0o644) & (given & 0o044 ? 0o777 : 0o700);
-      file = { kind: 'file', digest, size: bytes.length, mode, ...(this.isDatabase(absolute) && { isData: true }) };
+      const mode = sentModeOf(fs.statSync(absolute).mode, bytes, process.platform);
+      const isData = isDatabase(absolute, bytes);
+      file = { kind: 'file', digest, size: bytes.length, mode, ...(isData && { isData }) };
       this.files.set(absolute, file);
       this.locations.set(digest, absolute);
     }
     return { path: name, ...file };
   }
+}
+
+/** Only what does not depend on the umask of a usual checkout. Windows has no execute bit, so the content decides. */
+export function sentModeOf(given: number, content: Buffer, platform: NodeJS.Platform): number {
+  const isProgram = platform === 'win32' ? PROGRAM_HEADERS.some((one) => startsWith(content, one)) : given & 0o100;
+  return (isProgram ? 0o755 : 0o644) & (given & 0o044 ? 0o777 : 0o700);
+}
+
+function isDatabase(file: string, content: Buffer): boolean {
+  return startsWith(content, SQLITE_HEADER) || DATABASE_FILE.test(file);
+}
+
+function startsWith(content: Buffer, header: string): boolean {
+  return content.toString('latin1', 0, header.length) === header;
+}
+
+async function cached(
+  lists: Map<string, ReadonlySet<string>>,
+  top: string,
+  list: (top: string) => Promise<readonly string[]>,
+): Promise<ReadonlySet<string>> {
+  const found = lists.get(top) ?? new Set(await list(top));
+  lists.set(top, found);
+  return found;
 }
 
 function isContent({ path: name, kind, reason }: Found): boolean {

@@ -10,23 +10,18 @@ import { planSent } from './sent-mounts.ts';
 import { planVolume } from './volume-mounts.ts';
 
 /** `overwritten` are the paths of --overwrite. */
-export function planProjectFiles(
+export async function planProjectFiles(
   plan: MountPlan,
   disk: ProjectDisk,
   mounts: readonly HostMount[],
   overwritten: readonly string[],
-): void {
-  const attempt = (use: HostMount, work: () => unknown): void => {
-    try {
-      work();
-    } catch (error) {
-      plan.refuse(use, `cannot send ${use.path}: ${messageOf(error)}`);
-    }
-  };
+): Promise<void> {
+  const refuse = (use: HostMount) => (error: unknown) =>
+    plan.refuse(use, `cannot send ${use.path}: ${messageOf(error)}`);
   const { length: earlier } = plan.problems;
-  for (const use of mounts) attempt(use, () => disk.check(use.source, !use.readOnly));
+  for (const use of mounts) await disk.check(use.source, !use.readOnly).catch(refuse(use));
   if (plan.problems.length > earlier) return;
-  const own = assignRoots(plan, disk, mounts);
+  const own = await assignRoots(plan, disk, mounts);
   const roots = [
     ...new Map(
       [...existingRoots(plan), ...own.flatMap(({ root }) => root ?? [])].map((one) => [one.source, one]),
@@ -40,11 +35,10 @@ export function planProjectFiles(
   for (const users of Map.groupBy(uses, (use) => use.root?.name ?? use).values()) {
     const [first] = users as [ProjectUse];
     const { root } = first;
-    attempt(first, () =>
-      root
-        ? planVolume(plan, disk, { root, users, roots }, forced)
-        : planSent(plan, disk, { use: first, all: uses }, forced),
-    );
+    const planned = root
+      ? planVolume(plan, disk, { root, users, roots }, forced)
+      : planSent(plan, disk, { use: first, all: uses }, forced);
+    await planned.catch(refuse(first));
   }
   for (const [one] of plan.problems.length > 0 ? [] : [...forced].filter(([, isUsed]) => !isUsed)) {
     const remedy = 'Name a file or folder that a mount sends, relative to the Compose file';

@@ -14,26 +14,27 @@ const EMPTY_FILE = {
   mode: 0o644,
 } as const;
 
-export function planSent(
+export async function planSent(
   plan: MountPlan,
   disk: ProjectDisk,
   { use, all }: { use: ProjectUse; all: readonly ProjectUse[] },
   overwritten: Map<string, boolean>,
-): void {
+): Promise<void> {
   plan.backUp(use, undefined, 'It is read-only, and sent with each deploy. Remove x-backup');
-  if (use.pin === true) plan.warnOnce(use, `x-pin is ignored, because ${use.path} is sent to any node that needs it`);
+  if (use.pin === true)
+    plan.warnOnce(use, `x-pin is ignored, because ${use.path} is sent to any node that needs it. Remove x-pin`);
   const running = plan.runningAt(use);
   const points = mountPointsOf(plan, use, all);
   const holdsVolumes = all.some(({ root, source }) => root && pathWithin(use.source, source));
   if (disk.kindOf(use.source) === 'missing' && !holdsVolumes) {
     if (running?.source === '' && running.project?.path === use.path) {
       plan.replace(use, () => running);
-      return plan.warn(use, `${use.path} does not exist here, so ${use.service} keeps what was last sent`);
+      return plan.note(use, `${use.path} does not exist here, so it keeps what was last sent`);
     }
     if (running || !use.createsSource || FILE_NAME.test(use.path)) throw new Error('it does not exist. Check the path');
     plan.warn(use, `${use.path} does not exist, so ${use.service} gets an empty folder`);
   }
-  const scan = disk.scan(use.source, false, [...points.keys()]);
+  const scan = await disk.scan(use.source, false, [...points.keys()]);
   const entries = new Map<string, SentEntry>(scan.entries.map((entry) => [entry.path, entry]));
   // The engine cannot create them in a read-only folder.
   for (const [name, isFile] of points) {

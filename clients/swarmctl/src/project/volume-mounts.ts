@@ -20,14 +20,14 @@ import type { ProjectDisk } from './project-disk.ts';
 import { allHaveSubpaths, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
 import { describeLeft, FILE_NAME, forcedIn, sizeOf, toMount } from './project-use.ts';
 
-export function planVolume(
+export async function planVolume(
   plan: MountPlan,
   disk: ProjectDisk,
   { root, users, roots }: { root: VolumeRoot; users: readonly ProjectUse[]; roots: readonly VolumeRoot[] },
   overwritten: Map<string, boolean>,
-): void {
+): Promise<void> {
   const top = root.isFile ? path.dirname(root.source) : root.source;
-  const scan = disk.scan(
+  const scan = await disk.scan(
     root.source,
     true,
     roots.flatMap(({ source }) => pathWithin(root.source, source) || []),
@@ -48,7 +48,7 @@ export function planVolume(
   });
   const [first] = users as [ProjectUse];
   if (set.entries.length === 0 && filesId !== '')
-    plan.warn(first, `${root.path} has nothing to send here, so its volume keeps the files that it has`);
+    plan.note(first, `${root.path} has nothing to send here, so its volume keeps the files that it has`);
   if (!root.exists && disk.kindOf(root.source) === 'missing' && FILE_NAME.test(root.path)) {
     plan.warn(first, `${root.path} does not exist, and becomes a folder. If it is meant to be a file, create it`);
   }

@@ -37,7 +37,11 @@ export function allHaveSubpaths({ facts }: MountPlan): boolean {
 }
 
 /** Outer paths come first, so that inner ones find their volumes. */
-export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly HostMount[]): readonly ProjectUse[] {
+export async function assignRoots(
+  plan: MountPlan,
+  disk: ProjectDisk,
+  mounts: readonly HostMount[],
+): Promise<readonly ProjectUse[]> {
   const roots = [...existingRoots(plan)];
   const written = mounts.filter(({ readOnly }) => !readOnly);
   // The volumes whose writers have just been given ":ro".
@@ -49,7 +53,7 @@ export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly
   const sorted = mounts.toSorted(
     (a, b) => a.source.length - b.source.length || Number(a.readOnly) - Number(b.readOnly),
   );
-  return sorted.map((use) => {
+  const assign = async (use: HostMount): Promise<ProjectUse> => {
     const { source, readOnly } = use;
     const kind = disk.kindOf(source);
     const isFile = kind === 'missing' ? wasFile(plan, use, roots) : kind === 'file';
@@ -58,27 +62,32 @@ export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly
       isSetting ? one.source === source : pathWithin(one.source, source) !== undefined;
     const running = plan.runningAt(use)?.source;
     // The writer may be in a profile that this deploy leaves out.
-    const readsVolume = roots.some(
-      (one) =>
-        holds(one) &&
-        (running === undefined ? !isSetting && !disk.hasFiles(source) : running === one.name && !freed.has(one.name)),
-    );
+    const readsVolume =
+      running === undefined
+        ? !isSetting && roots.some(holds) && !(await disk.hasFiles(source))
+        : roots.some((one) => holds(one) && running === one.name && !freed.has(one.name));
     const isShared = readsVolume || (written.some(holds) && !(kind === 'missing' && running === ''));
     if (readOnly && !isShared) return { ...use, isFile, root: undefined };
     const outer = roots
       .filter((one) => (one.source === source ? one.isFile === isFile : !one.isFile && pathWithin(one.source, source)))
       .sort((a, b) => b.source.length - a.source.length)[0];
-    const needsOwn = (from: VolumeRoot): boolean => {
+    const needsOwn = async (from: VolumeRoot): Promise<boolean> => {
       if (mounts.some((one) => one.source === source && (one.pin ?? one.policy) !== undefined)) return true;
       if (isFile) return isSetting && disk.isIgnored(source);
       // A database inside a mounted source tree must not restart with each edit.
-      return !allHaveSubpaths(plan) || (!readOnly && disk.hasFiles(from.source) && !disk.hasFiles(source));
+      return (
+        !allHaveSubpaths(plan) || (!readOnly && (await disk.hasFiles(from.source)) && !(await disk.hasFiles(source)))
+      );
     };
-    if (outer && (outer.exists || outer.source === source || !needsOwn(outer))) return { ...use, isFile, root: outer };
+    if (outer && (outer.exists || outer.source === source || !(await needsOwn(outer))))
+      return { ...use, isFile, root: outer };
     const root = rootAt(plan, use.path, isFile);
     roots.push(root);
     return { ...use, isFile, root };
-  });
+  };
+  const uses: ProjectUse[] = [];
+  for (const use of sorted) uses.push(await assign(use));
+  return uses;
 }
 
 /** A file that Git ignores, such as acme.json, is missing in other checkouts. */

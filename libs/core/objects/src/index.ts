@@ -462,13 +462,15 @@ export {
   ancestorsOf,
   computeMerge,
   type Content,
-  describeUnapplied,
+  computeSettledBase,
   editsOf,
   type FileEdit,
   type MergeInput,
   type Unapplied,
-  type VolumeFiles,
+  NOTHING_UNAPPLIED,
+  type PendingEdit,
 } from './projects/file-merge.ts';
+export { describeUnapplied, overwriteFlagsFor } from './projects/unapplied-edits.ts';
 export {
   authorOf,
   describeCommit,

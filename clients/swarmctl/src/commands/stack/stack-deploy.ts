@@ -141,6 +141,11 @@ async function deploy(
       throw new CliError(code, `${message}\n${wayBack}`, { cause: error });
     });
   if (outcome.failed !== undefined && !waiting.detach) throw lastingFailure(outcome.failed);
+  const late = outcome.newest === undefined || waiting.detach ? [] : ((await request.findLateConflicts?.()) ?? []);
+  if (late.length > 0) {
+    const result = `The rest of ${input.stack} was deployed as revision ${outcome.newest?.number}.`;
+    throw new CliError('not-converged', [...late.map(({ message }) => escapeLine(message)), result].join('\n'));
+  }
   if (outcome.newest !== undefined && !waiting.quiet) {
     const release = `${input.stack} as revision ${outcome.newest.number}.`;
     const result = `For the result, see "swarmctl stack history ${input.stack}".`;

@@ -51,7 +51,7 @@ export function addMountFlags(command: Command): Command {
   return command
     .option('--no-send-files', 'Replace the configs of an earlier --send-files with ordinary mounts')
     .addOption(
-      repeatable('--overwrite <path>', "Replace what containers wrote at this path with the project's version"),
+      repeatable('--overwrite <path>', "Apply all of the project's edits at this path, over what containers wrote"),
     );
 }
 

@@ -114,10 +114,16 @@ describe("a project's paths", () => {
     ['./link:/a', 'not among the files'],
     ['./sub/.git:/a:ro', 'not among the files'],
     ['./typo.conf:/a:ro', 'does not exist'],
-    ['./big:/a:ro', '10,000 files and 200 MiB'],
+    ['./big:/a:ro', '10,000 files and 200 MiB, and ./big has 256 MiB. Put it in the image'],
+    ['./app:/a:ro', './app/lib/big has 256 MiB. A read-only mount also sends what Git ignores'],
+    ['./app:/a', './app/lib/big has 256 MiB. Add it to .gitignore'],
   ])('are refused: %s', async (mount, reason) => {
-    const prepare = (project) => (symlinkSync('../.ssh', `${project}/link`), truncateSync(`${project}/big`, 2 ** 28));
-    const { refusal } = await plan({ a: [mount] }, { '../.ssh/key': 'k', 'sub/.git/config': '', big: '' }, { prepare });
+    const prepare = (project) => {
+      symlinkSync('../.ssh', `${project}/link`);
+      for (const name of ['big', 'app/lib/big']) truncateSync(`${project}/${name}`, 2 ** 28);
+    };
+    const files = { '../.ssh/key': 'k', 'sub/.git/config': '', big: '', 'app/a': 'a', 'app/lib/big': '' };
+    const { refusal } = await plan({ a: [mount] }, files, { prepare });
     expect(refusal).toContain(reason);
   });
 

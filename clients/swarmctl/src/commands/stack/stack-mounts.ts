@@ -2,14 +2,14 @@
 import path from 'node:path';
 import { type HostMount, sentConfigOf } from '@skep/compose';
 import type { HostPathFinding } from '@skep/contracts';
-import type { Problem } from '@skep/deploy';
+import { DeployError, type Problem } from '@skep/deploy';
 import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
 import { isCheckablePath, isSystemPath, pathWithin, stackOfSpec } from '@skep/objects';
 import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, isRemote } from '../../client/connection.ts';
-import { compareVolumes, deliver, reviseDeliveries } from '../../project/deliveries.ts';
+import { deliver, findConflicts, reviseDeliveries } from '../../project/deliveries.ts';
 import { planHostPaths } from '../../project/host-paths.ts';
 import { chooseModes, formerHostPaths } from '../../project/mount-modes.ts';
 import { type MountFacts, MountPlan } from '../../project/mount-plan.ts';
@@ -32,8 +32,10 @@ export interface MountFlags {
 export interface MountedStack {
   readonly input: StackInput;
   readonly problems: readonly Problem[];
-  /** Sends the files, and pins the host paths. */
+  /** Sends the files, and pins the host paths. Throws DeployError first if an edit cannot be applied. */
   readonly prepare?: () => Promise<void>;
+  /** After the deploy: the edits that were not applied, because a container wrote there in the meantime. */
+  readonly findLateConflicts?: (() => Promise<readonly Problem[]>) | undefined;
 }
 
 export async function planMounts(
@@ -58,30 +60,41 @@ export async function planMounts(
   const findings = await inspect(connection, [...onNodes, ...formerHostPaths(plan, hostMounts).values()]);
   const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, { isOnNode, findings });
   const disk = new ProjectDisk(folders);
-  planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
+  await planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
   if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
   planHostPaths(plan, hostPaths, findings);
   for (const use of hostMounts) {
     if (!plan.hasSteps(use) || use.readOnly || plan.claims(use) || isSystemPath(use.source)) continue;
-    plan.warnOnce(use, `pre_start runs on one node, and ${use.path} is not pinned, so other copies lack its changes`);
+    plan.warnOnce(
+      use,
+      `pre_start runs on one node, and ${use.path} is not pinned, so other copies lack its changes. Set "x-pin: true"`,
+    );
   }
   const say = (text: string): void =>
     void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));
   const lines = plan.problems.length > 0 ? [] : plan.lines.filter(({ isNew }) => isNew || flags.isPlan);
   for (const text of lines.map((line) => line.text).sort()) say(`mount of ${text}`);
   for (const line of plan.warnings) input.onWarning(line, plan.standing.get(line));
-  if (flags.isPlan) warn(terminal, ...(await compareVolumes(connection, plan, false)));
+  const compare = (grants: boolean): Promise<readonly Problem[]> =>
+    findConflicts(connection, plan, { grants, warn: (text) => warn(terminal, text) });
+  if (flags.isPlan && plan.problems.length === 0) plan.problems.push(...(await compare(false)));
   const services = defined.services.map((one) => ({
     ...one,
     spec: plan.specOf({ service: one.spec.annotations.name }),
   }));
   const prepare = async (): Promise<void> => {
+    const conflicts = await compare(true);
+    if (conflicts.length > 0) throw new DeployError(conflicts);
     const sent = await deliver(connection, plan, disk, (text) => warn(terminal, text));
     if (sent.length > 0) say(`sent ${describeFiles(sent)}`);
-    warn(terminal, ...(await compareVolumes(connection, plan, true)));
     for (const [name, adoption] of plan.adoptions) await connection.volumePins.adoptVolume({ name, ...adoption }, READ);
   };
-  return { input: { ...input, defined: { ...defined, services } }, problems: plan.problems, prepare };
+  return {
+    input: { ...input, defined: { ...defined, services } },
+    problems: plan.problems,
+    prepare,
+    findLateConflicts: () => compare(false),
+  };
 }
 
 async function readCluster(

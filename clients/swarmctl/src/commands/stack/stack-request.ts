@@ -22,7 +22,7 @@ export async function toStackRequest(
   given: StackInput,
   flags: RequestFlags,
   terminal: Terminal,
-): Promise<StackRequest & { readonly file: StackInput['config'] }> {
+): Promise<StackRequest & Pick<MountedStack, 'findLateConflicts'> & { readonly file: StackInput['config'] }> {
   const { input, ...mounted }: MountedStack =
     given.hostMounts.length > 0 || flags.overwrite
       ? await (await import('./stack-mounts.ts')).planMounts(connection, given, flags, terminal)
@@ -47,6 +47,7 @@ export async function toStackRequest(
     stack,
     file: input.config,
     prepare: mounted.prepare,
+    findLateConflicts: mounted.findLateConflicts,
     desired: { ...defined, files },
     prune: flags.prune === true,
     problems: [...problems, ...missingVolumes, ...(needsImages ? built.problems : [])],

@@ -14,7 +14,7 @@
 import type { Duplex, Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { ImageTransfer } from '@skep/contracts';
-import type { FileSet, Unapplied, VolumeFiles } from '@skep/objects';
+import type { FileSet, Unapplied } from '@skep/objects';
 import { framed, readFrames } from '../api/grpc-frames.ts';
 import type { ImageOffer } from './image-offer.ts';
 import { TransferError } from './transfer-error.ts';
@@ -37,12 +37,14 @@ export interface Message {
   readonly fileSet?: FileSet;
   /** With `fileSet`: compare it with a volume. With an ID, the node remembers `forced` for the next task. */
   readonly compare?: { readonly volume: string; readonly forced: readonly string[]; readonly overwriteId: string };
-  readonly unapplied?: Unapplied;
+  /** Here and in `volumeFiles`, the previous release's swarmctl requires the list that is always empty. */
+  readonly unapplied?: Unapplied & { readonly held: readonly [] };
   /** Asks for the `fileSet` with this ID. */
   readonly listSet?: string;
   /** Asks for the `volumeFiles` of this volume. */
   readonly listVolume?: string;
-  readonly volumeFiles?: VolumeFiles;
+  /** `given` has the paths that the project has put there. */
+  readonly volumeFiles?: { readonly given: readonly string[]; readonly written: readonly [] };
   /** Asks for the keys of the node's sets. With `keep`, it may delete the others. */
   readonly inventory?: { readonly keep?: readonly string[] };
   readonly held?: readonly string[];

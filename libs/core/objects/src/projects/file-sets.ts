@@ -33,6 +33,8 @@ export interface FileSet {
   readonly entries: readonly SentEntry[];
   /** Other paths, which a volume keeps if it was given them before. */
   readonly kept?: readonly string[];
+  /** For a writable folder in a Git repository: the entries that Git did not track. Unset if none counts as tracked. */
+  readonly untracked?: readonly string[];
 }
 
 export function isDigest(text: unknown): boolean {

@@ -46,15 +46,15 @@ async function serve(
   if (listSet !== undefined) return { fileSet: await store.read({ stack, filesId: listSet }) };
   const signal = AbortSignal.any([channel.signal, timeoutSignal(COMPARE_MS_MAX)]);
   if (listVolume !== undefined) {
-    const volumeFiles = await volumes.list({ stack, volume: listVolume }, signal);
-    return volumeFiles ? { volumeFiles } : {};
+    const given = await volumes.list({ stack, volume: listVolume }, signal);
+    return given ? { volumeFiles: { given, written: [] } } : {};
   }
   const problem = set ? findSetProblem(set) : 'the list of files is missing';
   if (!set || problem !== undefined) throw new Error(problem);
   if (compare) {
     const unapplied = await volumes.compare({ ...compare, stack, set }, signal);
     if (unapplied && compare.overwriteId) await store.grant({ ...compare, stack }, compare.forced.map(String));
-    return unapplied ? { unapplied } : {};
+    return unapplied ? { unapplied: { ...unapplied, held: [] } } : {};
   }
   const loadedId = await store.add(stack, set, async (lacking) => {
     await channel.write({ want: lacking.map(({ digest }) => digest) });

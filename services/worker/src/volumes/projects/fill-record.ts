@@ -3,7 +3,7 @@
 // cluster's ID.
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { isValidEntry, type SentEntry } from '@skep/objects';
+import { isValidEntry, type PendingEdit, type SentEntry } from '@skep/objects';
 
 /** Every line is a comment, for programs that read all files of a folder. */
 const HEADER = "# Skep's list of the project's files in this folder, version 1.\n";
@@ -20,6 +20,8 @@ export interface FillRecord {
   readonly gid: number;
   /** The first fill has yet to end. */
   readonly isNew?: true;
+  /** The edits of a fill that has yet to end. `entries` does not have them. */
+  readonly pending?: readonly PendingEdit[];
 }
 
 export function formatRecord(record: FillRecord, clusterId: string): string {
@@ -45,6 +47,7 @@ export function parseRecord(text: string, clusterId: string): FillRecord | undef
     const packed = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
     const record = JSON.parse(gunzipSync(packed, { maxOutputLength: 2 * RECORD_BYTES_MAX }).toString()) as FillRecord;
     return record.entries.every(isValidEntry) &&
+      (record.pending ?? []).every(({ path, after }) => isValidEntry(after ?? { path, kind: 'folder' })) &&
       Array.isArray(record.adopted) &&
       [record.uid, record.gid].every(Number.isSafeInteger)
       ? record

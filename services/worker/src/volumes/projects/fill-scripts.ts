@@ -26,7 +26,7 @@ done`;
 
 /** Prints the paths of the first entries in a folder that are no folders, each with a NUL after it. */
 export function listScript(folder: string, countMax: number): string {
-  return `find ${words([folder])} -path './${RECORD}*' -prune -o ! -type d -print0 | head -zn ${countMax}`;
+  return `find ${words([folder])} ! -type d -print0 | head -zn ${countMax}`;
 }
 
 /** Prints a line for each file. */

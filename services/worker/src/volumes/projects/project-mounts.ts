@@ -110,7 +110,7 @@ export class ProjectMounts implements MountHooks, Runnable {
       const warnings: string[] = [];
       for (const mount of distinctVolumes(volumeMountsOf(task))) {
         const { source: volume, project } = mount;
-        if (project.filesId === '' || this.volumes.filledWith.get(volume) === project.filesId) continue;
+        if (project.filesId === '') continue;
         const [set, forced] = [await this.store.read(project), await this.store.granted({ ...project, volume })];
         const unapplied = await this.volumes.compare({ ...project, volume, set, forced }, within);
         if (unapplied) warnings.push(...describeUnapplied(unapplied, folderOfVolume(mount)));
@@ -204,7 +204,7 @@ export class ProjectMounts implements MountHooks, Runnable {
         ({ task, mount }) =>
           task.status.state === 'running' && task.desiredState === 'running' && mount.project.filesId === filesId,
       );
-      return isSettled && filesId && this.volumes.filledWith.get(name) !== filesId ? (all[0]?.mount ?? []) : [];
+      return isSettled && filesId && this.volumes.lastFills.get(name)?.filesId !== filesId ? (all[0]?.mount ?? []) : [];
     });
   }
 

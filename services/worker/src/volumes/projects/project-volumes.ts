@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
+import { idOfSet } from '@skep/adapter-docker/transfer';
 import type { Mount, ProjectMount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { STACK_LABEL, type Unapplied, type VolumeFiles } from '@skep/objects';
+import { NOTHING_UNAPPLIED, type SentFilesKey, STACK_LABEL, type Unapplied } from '@skep/objects';
 import { type FileOwner, timeoutSignal } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import { linkScript } from './fill-scripts.ts';
@@ -39,8 +40,8 @@ export function volumeMountsOf({ spec }: Task): readonly VolumeMount[] {
 
 /** The volumes that stand for a project's writable files and folders on this node. */
 export class ProjectVolumes {
-  /** By volume name, the ID of the set of files that this process last copied into it. */
-  readonly filledWith = new Map<string, string>();
+  /** By volume name, the set of files that this process last copied into it, and whether all of it was applied. */
+  readonly lastFills = new Map<string, SentFilesKey & { readonly isWhole: boolean }>();
   private readonly parts: ProjectVolumesDependencies;
   private readonly mountpoints = new Map<string, string>();
   private readonly turns = new Map<string, Promise<unknown>>();
@@ -49,11 +50,14 @@ export class ProjectVolumes {
     this.parts = parts;
   }
 
-  compare(what: VolumeKey & Omit<Comparison, 'clusterId'>, signal: AbortSignal): Promise<Unapplied | undefined> {
+  async compare(what: VolumeKey & Omit<Comparison, 'clusterId'>, signal: AbortSignal): Promise<Unapplied | undefined> {
+    const last = this.lastFills.get(what.volume);
+    const hasSet = last?.isWhole && last.stack === what.stack && last.filesId === idOfSet(what.set);
+    if (hasSet && what.forced.length === 0) return NOTHING_UNAPPLIED;
     return this.read(what, signal, (shell) => compareVolume(shell, { ...what, clusterId: this.parts.clusterId }));
   }
 
-  list(key: VolumeKey, signal: AbortSignal): Promise<VolumeFiles | undefined> {
+  list(key: VolumeKey, signal: AbortSignal): Promise<readonly string[] | undefined> {
     return this.read(key, signal, (shell) => listVolume(shell, this.parts.clusterId));
   }
 
@@ -112,12 +116,14 @@ export class ProjectVolumes {
         volumeMountsOf(task).some((one) => one.source === name && !one.readOnly),
       );
       const isShared = new Set(writers.map(({ serviceId }) => serviceId)).size > 1;
-      this.filledWith.delete(name);
-      await withShell(local, { volumes, binds }, signal, (shell) =>
+      this.lastFills.delete(name);
+      // The same ID for each fill of the volume ends one that a crashed worker has left running.
+      const operationId = createHash('sha256').update(name).digest('hex');
+      const { conflicts } = await withShell(local, { volumes, binds, operationId }, signal, (shell) =>
         fillVolume(shell, { ...users, set, forced, clusterId, subpaths, isShared, tree: TREE }),
       );
       await store.revoke(grant);
-      this.filledWith.set(name, project.filesId);
+      this.lastFills.set(name, { stack: project.stack, filesId: project.filesId, isWhole: conflicts.length === 0 });
     });
   }
 

@@ -26,7 +26,9 @@ function aVolume() {
   const path = `${top}/_data`;
   fs.mkdirSync(path);
   fs.chmodSync(path, 0o755);
-  const run = (input, cwd = path) => execFileSync('sh', ['-e'], { cwd, input, encoding: 'utf8', stdio: 'pipe' });
+  // A real sync would wait for whatever else the machine writes.
+  const run = (script, cwd = path) =>
+    execFileSync('sh', ['-e'], { cwd, input: `sync() { :; }\n${script}`, encoding: 'utf8', stdio: 'pipe' });
   async function deploy(files, { forced = [], kept = [], onScript = (_) => {}, subpaths = [] } = {}) {
     const tree = fs.mkdtempSync(`${top}/tree-`);
     write(tree, files ?? {});
@@ -74,15 +76,15 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
       { a: 'own', c: '2' },
       [],
     ],
-    ['a change on both sides', { a: '1', b: '1' }, { a: 'own' }, { a: '2', b: '2' }, { a: 'own', b: '1' }, ['a', 'b']],
+    ['a change on both sides', { a: '1', b: '1' }, { a: 'own' }, { a: '2', b: '2' }, { a: 'own', b: '2' }, ['a']],
     ['the same change on both sides', { a: '1', b: '1' }, { a: '2' }, { a: '2', b: '2' }, { a: '2', b: '2' }, []],
     [
       'the removal of a written file',
       { a: '1', b: '1', c: '1' },
       { a: 'own' },
       { b: '2' },
-      { a: 'own', b: '2', c: '1' },
-      ['a', 'c'],
+      { a: 'own', b: '2' },
+      ['a'],
     ],
     ['a folder that becomes a file', { 'a/b': '1' }, {}, { a: '2' }, { a: '2' }, []],
     [
@@ -91,18 +93,11 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
       { 'a/b': 'own' },
       { a: '2' },
       { 'a/b': 'own' },
-      ['a/b', 'a'],
+      ['a', 'a/b'],
     ],
     ['the removal of a folder with data', { 'd/a': '1' }, { 'd/b': 'own' }, { c: '2' }, { 'd/b': 'own', c: '2' }, []],
     ['a file that becomes a folder', { a: '1' }, {}, { 'a/b': '2' }, { 'a/b': '2' }, []],
-    [
-      'a folder with data that becomes a file',
-      { 'a/b': '1' },
-      { 'a/c': 'own' },
-      { a: '2' },
-      { 'a/b': '1', 'a/c': 'own' },
-      ['a', 'a/b'],
-    ],
+    ['a folder with data that becomes a file', { 'a/b': '1' }, { 'a/c': 'own' }, { a: '2' }, { 'a/c': 'own' }, ['a']],
     ['files for a volume with data', undefined, { a: 'own' }, { b: '2' }, { a: 'own' }, ['b']],
     ['files for an empty volume', undefined, {}, { a: '2', 'b.db': '2' }, { a: '2' }, ['b.db']],
     [
@@ -144,6 +139,16 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     expect([await volume.deploy({ a: '3' }), volume.read()]).toEqual([[], { a: '3', b: 'own' }]);
   });
 
+  it('takes a merged file, and the files of a volume without a record, for its own', async () => {
+    const volume = aVolume();
+    await volume.deploy({ a: '1', b: '1' });
+    volume.write({ '.skep-files': null });
+    await volume.deploy({ a: '1', b: '1' });
+    volume.write({ a: 'own' });
+    await volume.deploy({ a: 'own', b: '1' }, { forced: ['a'] });
+    expect([await volume.deploy({ a: '2', b: '2' }), volume.read()]).toEqual([[], { a: '2', b: '2' }]);
+  });
+
   it('keeps the paths that a set names for that', async () => {
     const volume = aVolume();
     await volume.deploy({ 'd/a': '1', 'd/b': '1' });
@@ -159,16 +164,46 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     expect(volume.read()).toEqual({ a: 'own' });
   });
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('goes on after an interruption at script %i', async (step) => {
-    const volume = aVolume();
-    for (const files of [
-      { a: '1', 'b.db': '1' },
-      { 'c/a': '2', 'b.db': '1' },
-    ]) {
-      let count = 0;
-      await volume.deploy(files, { onScript: () => expect(count++).not.toBe(step) }).catch(() => undefined);
-      expect([await volume.deploy(files), volume.read()]).toEqual([[], files]);
-    }
+  describe('that is interrupted after any command', () => {
+    const V1 = { 'p/a': '1', 'q/a': '1', gone: '1', file: '1', 'folder/a': '1' };
+    const V2 = { 'p/a': '2', 'q/a': '2', added: '2', 'file/a': '2', folder: '2' };
+    const V3 = { 'p/a': '3', 'q/a': '3' };
+    it.each([
+      ['is done again', V1, V2],
+      ['is rolled back', V1, V1],
+      ['gives way to the next release', V1, V3],
+      ['as the first one, gives way to the next release', undefined, V3],
+      ['as the first one, leaves nothing for a task without files', undefined, undefined],
+    ])('%s', { timeout: 60_000 }, async (_, first, next) => {
+      const start = aVolume();
+      if (first) await start.deploy(first);
+      // A copy of the volume for each point at which the fill could end.
+      const cuts = [];
+      const cut = (script) => {
+        const copy = aVolume();
+        copy.run(`cp -a ${start.path}/. .\n${script}`);
+        cuts.push(copy);
+      };
+      const onScript = (script) => {
+        const lines = script.split('\n');
+        if (script.includes('.skep-files.next')) cut('');
+        if (!script.includes('mv -f -t')) return;
+        for (const [at, line] of lines.entries()) if (!line.endsWith('|')) cut(lines.slice(0, at + 1).join('\n'));
+      };
+      await start.deploy(V2, { onScript });
+      expect(cuts.length).toBeGreaterThan(8);
+      for (const volume of cuts) expect([await volume.deploy(next), volume.read()]).toEqual([[], next ?? {}]);
+      expect([await cuts.at(-1).deploy(V3), cuts.at(-1).read()]).toEqual([[], V3]);
+    });
+
+    it('keeps what a container writes before the next fill', async () => {
+      const volume = aVolume();
+      await volume.deploy(V3);
+      const onScript = (script) => expect(script).not.toContain('mv -f -t');
+      await expect(volume.deploy({ 'p/a': '4', 'q/a': '4' }, { onScript })).rejects.toThrow();
+      volume.write({ 'p/a': 'own' });
+      expect([await volume.deploy(V2), volume.read()]).toEqual([['p/a'], { ...V2, 'p/a': 'own' }]);
+    });
   });
 
   it("writes nothing through a container's link", async () => {
@@ -201,6 +236,9 @@ it.runIf(process.platform === 'linux')(
       await volume.deploy({ a });
       expect(await isWritten()).toBe(false);
     }
+    const beforeRecord = () => expect(volume.read().a).toBe('two');
+    await expect(volume.deploy({ a: 'half' }, { onScript: beforeRecord })).rejects.toThrow();
+    expect(await isWritten()).toBe(false);
     volume.write({ a: 'own' });
     expect(await isWritten()).toBe(true);
     await volume.deploy({ a: 'three' });

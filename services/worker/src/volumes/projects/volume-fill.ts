@@ -3,19 +3,20 @@ import { Interruption } from '@skep/helper-containers';
 import {
   ancestorsOf,
   computeMerge,
+  computeSettledBase,
   type Content,
   deepEqual,
   editsOf,
+  type FileEdit,
   type FileSet,
   type MergeInput,
+  NOTHING_UNAPPLIED,
+  toFileSet,
   type Unapplied,
-  type VolumeFiles,
 } from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
 import { type FillRecord, formatRecord, parseRecord } from './fill-record.ts';
 import * as scripts from './fill-scripts.ts';
-
-const SAMPLE_SIZE = 2_000;
 
 /** Runs a script in the volume, and resolves with its output. */
 export type Shell = (script: string) => Promise<string>;
@@ -47,31 +48,32 @@ interface Survey {
 
 /** What a fill would leave out. Changes nothing. */
 export async function compareVolume(shell: Shell, { set, forced, clusterId }: Comparison): Promise<Unapplied> {
-  const { record, use } = await survey(shell, clusterId);
-  const input = inputOf({ record, use }, set, forced);
-  const { conflicts, held, databases } = computeMerge(input, await lookAt(shell, input));
-  return { conflicts, held, databases };
+  const input = await inputOf(shell, await survey(shell, clusterId), set, forced);
+  const { conflicts, databases } = computeMerge(input, await lookAt(shell, input));
+  return { conflicts, databases };
 }
 
-export async function listVolume(shell: Shell, clusterId: string): Promise<VolumeFiles> {
+/** The files and links that the project has put there. */
+export async function listVolume(shell: Shell, clusterId: string): Promise<readonly string[]> {
   const entries = (await survey(shell, clusterId)).record?.entries ?? [];
-  return { given: entries.map(({ path }) => path), written: await listOthers(shell, '', entries) };
+  return entries.flatMap(({ kind, path }) => (kind === 'folder' ? [] : path));
 }
 
-/** Merges the project's files into the volume. After an interruption at any point, it can safely be run again. */
-export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
-  const { set, root, subpaths } = fill;
+/**
+ * Merges the project's files into the volume, and resolves with what it has left out. After an interruption at any
+ * point, it can be run again, also with another set.
+ */
+export async function fillVolume(shell: Shell, fill: Fill): Promise<Unapplied> {
+  const { root, subpaths } = fill;
   const found = await survey(shell, fill.clusterId);
   const { record, use } = found;
   const keepsOwner = fill.owner.uid === root.uid || (fill.isShared && record?.uid !== root.uid);
   const { uid, gid } = record && keepsOwner ? record : fill.owner;
   const owner = { uid, gid };
-  if (set !== undefined) await applyEdits(shell, { ...fill, set, owner }, found);
-  else if (use === 'new') {
-    // Clear `isNew`, which an interrupted first fill leaves. The next fill would take new data for its own leftovers.
-    if (record) await shell(scripts.recordScript(formatRecord({ entries: [], adopted: [], ...owner }, fill.clusterId)));
-    await shell(scripts.openScript(owner));
-  }
+  // A task without files must not start on those of an interrupted first fill.
+  const set = fill.set ?? (record?.isNew ? toFileSet([]) : undefined);
+  const unapplied = set ? await applyEdits(shell, { ...fill, set, owner }, found) : NOTHING_UNAPPLIED;
+  if (set === undefined && use === 'new') await shell(scripts.openScript(owner));
   if (uid !== root.uid && (record === undefined ? use === 'empty' : record.uid !== uid)) {
     await shell(
       scripts.handOverScript(
@@ -82,18 +84,25 @@ export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
     );
   }
   for (const { path, isFile } of subpaths) await shell(scripts.subpathScript(path, isFile, owner));
+  return unapplied;
 }
 
-async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }: Survey): Promise<void> {
+async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }: Survey): Promise<Unapplied> {
   const { set, forced, owner, clusterId } = fill;
   const save = (next: FillRecord): Promise<string> => shell(scripts.recordScript(formatRecord(next, clusterId)));
+  const input = await inputOf(shell, { record, use }, set, forced);
+  const before: FillRecord = {
+    entries: input.base ?? [],
+    adopted: input.adopted,
+    ...owner,
+    ...(use === 'new' && { isNew: true }),
+  };
   if (use === 'new') {
-    await save({ entries: [], adopted: [], ...owner, isNew: true });
+    await save(before);
     await shell(scripts.openScript(owner));
   }
-  const input = inputOf({ record, use }, set, forced);
   const found = await lookAt(shell, input);
-  const { applied, base, adopted } = computeMerge(input, found);
+  const { applied, base, adopted, ...unapplied } = computeMerge(input, found);
   if (applied.length > 0) {
     await shell(scripts.stageScript(applied, fill.tree, owner));
     if (!deepEqual(computeMerge(input, await lookAt(shell, input)).applied, applied)) {
@@ -103,16 +112,26 @@ async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }
     const inPlace = applied
       .filter(({ path, after }) => after?.kind === 'file' && found.get(path)?.startsWith('file'))
       .flatMap(({ path }) => (fill.subpaths.some((one) => one.path === path) ? path : []));
+    await save({ ...before, pending: applied.map(({ path, after }) => ({ path, after })) });
     await shell(scripts.commitScript(applied, inPlace, owner));
-  }
+  } else await shell(scripts.UNSTAGE_SCRIPT);
   const next = base && { entries: base, adopted, ...owner };
-  if (next && !deepEqual(record, next)) await save(next);
+  if (next && (applied.length > 0 || !deepEqual(record, next))) await save(next);
+  return unapplied;
 }
 
-function inputOf({ record, use }: Survey, set: FileSet, forced: readonly string[]): MergeInput {
+async function inputOf(
+  shell: Shell,
+  { record, use }: Survey,
+  set: FileSet,
+  forced: readonly string[],
+): Promise<MergeInput> {
+  const { pending = [], adopted = [] } = record ?? {};
+  const begun = pending.map(({ path, after }) => ({ path, isData: after?.kind === 'file' && after.isData === true }));
+  const base = record && computeSettledBase(record.entries, pending, await readContents(shell, begun));
   const kept = new Set(set.kept);
-  const wanted = [...(record?.entries.filter(({ path }) => kept.has(path)) ?? []), ...set.entries];
-  return { base: record?.entries, adopted: record?.adopted ?? [], wanted, use, forced };
+  const wanted = [...(base?.filter(({ path }) => kept.has(path)) ?? []), ...set.entries];
+  return { base, adopted, wanted, use, forced };
 }
 
 async function survey(shell: Shell, clusterId: string): Promise<Survey> {
@@ -125,29 +144,32 @@ async function survey(shell: Shell, clusterId: string): Promise<Survey> {
   return { record, use: isNew ? 'new' : holds === 'written' ? 'written' : 'empty' };
 }
 
-/** Reads what the volume has at each edited path. Databases get no digest: they may be large, and are never merged. */
+/** Reads what the volume has at each edited path, and whether a folder that is to be replaced has only our files. */
 async function lookAt(shell: Shell, input: MergeInput): Promise<ReadonlyMap<string, Content>> {
   const edits = editsOf(input);
+  const found = await readContents(shell, edits);
+  for (const { path, before, after } of edits) {
+    if (before?.kind !== 'folder' || !after || after.kind === 'folder' || found.get(path) !== 'folder') continue;
+    const own = new Set(
+      edits.flatMap((one) => (one.before && !one.isData && !input.adopted.includes(one.path) ? `./${one.path}` : [])),
+    );
+    const listed = (await shell(scripts.listScript(path, own.size + 1))).split('\0').slice(0, -1);
+    if (listed.every((one) => own.has(one))) found.set(path, 'sent-folder');
+  }
+  return found;
+}
+
+/** Also those of the ancestors. Databases get no digest: they may be large, and are never merged. */
+async function readContents(
+  shell: Shell,
+  edits: readonly Pick<FileEdit, 'path' | 'isData'>[],
+): Promise<Map<string, Content>> {
+  if (edits.length === 0) return new Map();
   const paths = [...new Set(edits.flatMap(({ path }) => [...ancestorsOf(path), path]))];
   const kinds = (await shell(scripts.kindsScript(paths))).split('\0');
   const found = new Map(paths.map((path, at) => [path, (kinds[at] === 'file' ? 'file unread' : kinds[at]) as Content]));
   const files = edits.flatMap(({ path, isData }) => (!isData && found.get(path) === 'file unread' ? path : []));
   const lines = (await shell(scripts.digestsScript(files))).split('\n');
   files.forEach((path, at) => found.set(path, `file ${/[0-9a-f]{64}/.exec(lines[at] ?? '')?.[0]}`));
-  for (const { path, before, after } of edits) {
-    if (before?.kind !== 'folder' || !after || after.kind === 'folder' || found.get(path) !== 'folder') continue;
-    const own = edits.filter((one) => one.before && !one.isData && !input.adopted.includes(one.path));
-    if ((await listOthers(shell, path, own)).length === 0) found.set(path, 'sent-folder');
-  }
   return found;
-}
-
-/** A sample of the files in a folder that are not among `own`. */
-async function listOthers(shell: Shell, folder: string, own: readonly { readonly path: string }[]): Promise<string[]> {
-  const known = new Set(own.map(({ path }) => path));
-  const listed = (await shell(scripts.listScript(folder, known.size + SAMPLE_SIZE))).split('\0').slice(0, -1);
-  return listed
-    .map((path) => path.slice('./'.length))
-    .filter((path) => !known.has(path))
-    .slice(0, SAMPLE_SIZE);
 }

@@ -11,13 +11,14 @@ export async function isFileWritten(folder: string, clusterId: string): Promise<
   if (names.length === 0) return false;
   const record = parseRecord((await readSmall(`${folder}/${FILL_RECORD_NAME}`)).toString(), clusterId);
   if (record?.isNew === true) return false;
-  const given = record?.entries.find(({ path }) => path === names[0] && !record.adopted.includes(path));
-  if (given?.kind !== 'file' || names.length > 1) return true;
-  return (
-    createHash('sha256')
-      .update(await readSmall(`${folder}/${given.path}`))
-      .digest('hex') !== given.digest
-  );
+  const given = [...(record?.entries ?? []), ...(record?.pending ?? []).flatMap(({ after }) => after ?? [])]
+    .filter(({ path }) => path === names[0] && !record?.adopted.includes(path))
+    .filter((entry) => entry.kind === 'file');
+  if (given.length === 0 || names.length > 1) return true;
+  const digest = createHash('sha256')
+    .update(await readSmall(`${folder}/${names[0]}`))
+    .digest('hex');
+  return given.every((file) => file.digest !== digest);
 }
 
 /** Reads only a small regular file, because a container may have replaced it with a link or a FIFO. */
