@@ -38,7 +38,6 @@ export async function runScript(
   if (role === 'kinds') lines.push(...binds.map(({ source }) => source.split('/').at(-1)));
   if (role === 'room') lines.push(disk.roomBytes);
   if (role === 'measure') lines.push(...volumes.map(() => 1));
-  if (role === 'find-anonymous') lines.push(...volumes.map(({ target }) => target));
   if (role === 'find-changes') lines.push(...names.filter((name) => disk.written.has(name)));
   if (role === 'read-stamps') lines.push(...names.map((name) => disk.stamps.get(name) ?? ''));
   while (role === 'write-stamps' && names.length > 0) disk.stamps.set(names.shift() ?? '', names.shift() ?? '');

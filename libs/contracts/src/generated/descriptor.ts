@@ -15561,6 +15561,10 @@ export const descriptor = {
         "FetchFiles": {
          "requestType": "FetchFilesRequest",
          "responseType": "FetchFilesResponse"
+        },
+        "FetchAnonymousVolumes": {
+         "requestType": "FetchAnonymousVolumesRequest",
+         "responseType": "FetchAnonymousVolumesResponse"
         }
        }
       },
@@ -15577,6 +15581,38 @@ export const descriptor = {
        }
       },
       "FetchFilesResponse": {
+       "fields": {}
+      },
+      "FetchAnonymousVolumesRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "AnonymousVolume",
+         "id": 2
+        }
+       }
+      },
+      "AnonymousVolume": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "target": {
+         "type": "string",
+         "id": 2
+        },
+        "hidesImageFiles": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "FetchAnonymousVolumesResponse": {
        "fields": {}
       },
       "ResolveImageRequest": {

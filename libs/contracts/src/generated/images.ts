@@ -35,6 +35,11 @@ export interface ImageCopiesMethods {
   readonly fetchImage: Rpc<'one-stream', FetchImageRequest, FetchImageResponse>;
   /** The same for the sent files of one of a task's mounts. */
   readonly fetchFiles: Rpc<'one-one', FetchFilesRequest, FetchFilesResponse>;
+  /**
+   * Before a task starts: fills its anonymous volumes from those of its predecessor, if that ended on another node
+   * which is still usable.
+   */
+  readonly fetchAnonymousVolumes: Rpc<'one-one', FetchAnonymousVolumesRequest, FetchAnonymousVolumesResponse>;
 }
 
 export interface FetchFilesRequest {
@@ -43,6 +48,22 @@ export interface FetchFilesRequest {
 }
 
 export type FetchFilesResponse = Readonly<Record<never, never>>;
+
+export interface FetchAnonymousVolumesRequest {
+  readonly taskId: string;
+  readonly volumes: readonly AnonymousVolume[];
+}
+
+export interface AnonymousVolume {
+  /** On the caller's node. */
+  readonly name: string;
+  /** Its path in the container. */
+  readonly target: string;
+  /** The image has files at that path, so an update does not fill it. */
+  readonly hidesImageFiles: boolean;
+}
+
+export type FetchAnonymousVolumesResponse = Readonly<Record<never, never>>;
 
 export interface ResolveImageRequest {
   /** A reference with a tag. */

@@ -368,7 +368,7 @@ export interface Task {
    * is the last one that its node reported.
    */
   readonly stranded?: boolean;
-  /** It takes over the anonymous volumes of its slot's previous task on its node. */
+  /** It takes over the anonymous volumes of its slot's previous task. */
   readonly keepsAnonymousVolumes?: boolean;
   /** The task prefers that node, and starts on another only if that has the same data. */
   readonly hostData?: HostData;

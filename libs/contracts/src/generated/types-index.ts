@@ -469,6 +469,9 @@ export type {
   WatchSeriesEntriesResponse,
 } from './history.ts';
 export type {
+  AnonymousVolume,
+  FetchAnonymousVolumesRequest,
+  FetchAnonymousVolumesResponse,
   FetchFilesRequest,
   FetchFilesResponse,
   FetchImageRequest,

@@ -5,6 +5,7 @@ import type {
   DispatcherMethods,
   HealthMethods,
   ImageCopiesMethods,
+  Node,
   LogBrokerMethods,
   OutputCopiesMethods,
   RaftMembershipMethods,
@@ -248,7 +249,8 @@ export class ApiWiring {
       (await access.read(context)).get('task', id);
     const serviceOf = (id: string): Service | undefined => this.store.view.get('service', id);
     const tasksOf = (id: string): readonly Task[] => this.store.view.tasksOfService(id);
-    const handlers = imageFetchHandlers({ pool, images, backups, taskOf, serviceOf, tasksOf, clock });
+    const nodeOf = (id: string): Node | undefined => this.store.view.get('node', id);
+    const handlers = imageFetchHandlers({ pool, images, backups, taskOf, serviceOf, tasksOf, nodeOf, clock });
     this.serve<ImageCopiesMethods>('ImageCopies', handlers);
     return images;
   }

@@ -1,10 +1,8 @@
-import type { FetchFilesRequest, FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
+import type { FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
 import type { OnReceived } from './pull-traffic.ts';
-
-const FILES_DEADLINE_MS = 30 * 60_000;
 
 export interface ImageFetcherDependencies {
   readonly record: Pick<ImageRecord, 'poolImages' | 'notePoolImages'>;
@@ -54,12 +52,11 @@ export class ImageFetcher {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
-  async fetchFiles(request: FetchFilesRequest, signal: AbortSignal): Promise<void> {
+  /** For the other things that the managers copy to a node. */
+  async call(ask: (client: RpcClient<ImageCopiesMethods>) => Promise<unknown>): Promise<void> {
     if (this.managerAddress === undefined) throw new Error('no manager answers');
     const connection = this.dependencies.connect(this.managerAddress);
-    await connection.client
-      .fetchFiles(request, { signal, deadlineMs: FILES_DEADLINE_MS })
-      .finally(() => connection.close());
+    await ask(connection.client).finally(() => connection.close());
   }
 
   /** Undefined when the cluster has no such image. Rejects with EngineError, as a pull does. */

@@ -94,6 +94,7 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     }
   }
 
+  const git = (line) => mustRunCommand(['git', '-C', `${root}/laptop`, ...line.split(' ')]);
   const volumeOf = async (start) => (await must('volume', 'ls')).split(/\s+/).find((name) => name.startsWith(start));
 
   beforeAll(async () => {
@@ -102,6 +103,8 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     for (const folder of ['laptop', 'compose']) symlinkSync('empty', `${root}/${folder}/site/link`);
     mkdirSync(`${root}/compose/data/public`, { recursive: true });
     createRepository(`${root}/repository`, FILES.key);
+    await git('init -q');
+    await git('add conf');
     await mustRunCommand(['chown', '-hR', '1000', `${root}/compose`]);
     const env = { DOCKER_HOST: `unix://${fixture.cluster.node('w1').host.dockerSocket}` };
     await mustRunCommand([COMPOSE, '-f', `${root}/compose/compose.yaml`, 'up', '-d'], { env });
@@ -136,7 +139,10 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
 
   it('follow an edit and a rollback', async () => {
     write({ 'conf/app.ini': 'two', 'conf/old.ini': null, 'conf/more/new.ini': 'new', 'site/run.sh': 'false' });
-    expect(await deploy()).toContain('sent 3 files');
+    await git('add conf');
+    write({ 'conf/draft.ini': 'draft' }, ['laptop']);
+    expect(await deploy()).toMatch(/not track it: \.\/conf\/draft\.ini[^]*sent 3 files/);
+    write({ 'conf/draft.ini': null }, ['laptop']);
     await expectSame();
     await must('stack', 'rollback', 'shop');
     write({ 'conf/app.ini': 'one', 'conf/old.ini': 'old', 'conf/more': null, 'site/run.sh': 'true' });
@@ -160,7 +166,12 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
 
   it('replace what a container wrote only on request, and only once', async () => {
     write({ 'acme.json': 'laptop' }, ['laptop']);
-    expect((await deploy()).match(/--overwrite \.\/acme\.json/g)).toHaveLength(1);
+    write({ 'site/run.sh': 'held back' }, ['laptop']);
+    const refusal = /--overwrite \.\/acme\.json.*swarmctl cp shop_db:\/m\/acme\.json[^]*Nothing was changed/;
+    expect(await laptop('stack deploy --no-resolve-image shop')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(refusal),
+    });
     await expectSame();
     await deploy('--overwrite ./acme.json shop');
     expect(await inSkep('shop_db', 'cat /m/acme.json; echo renewed >/m/acme.json')).toBe('laptop');
@@ -194,6 +205,24 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
       'no anonymous volume is left',
       async () => !/"Name":"[0-9a-f]{64}"/.test(JSON.stringify(await host.engine.json('GET', '/volumes'))),
     );
+  });
+
+  it('take an anonymous volume through a move and a restore', async () => {
+    const volumes = '[data:/data, /www]';
+    write({
+      'blog.yaml': `x-app: &app ${APP}\nservices: { web: { <<: *app, volumes: ${volumes} } }\nvolumes: { data: {} }`,
+    });
+    await deploy('-c blog.yaml blog', { user: 'boss' });
+    await inSkep('blog_web', 'cd /www; rm -r *; echo kept | tee a /data/a; chown 7 a; chmod 751 .');
+    const kept = () => inSkep('blog_web', 'cd /www; cat a; stat -c "%n %u %a" . $(ls -A)');
+    const [expected, { name }] = [await kept(), await nodeOf('blog_web')];
+    expect(expected).toBe('kept\n. 0 751\na 7 644\n');
+    await must('volume', 'move', 'blog_data', name === 'w1' ? 'w2' : 'w1');
+    expect([(await nodeOf('blog_web')).name === name, await kept()]).toEqual([false, expected]);
+    await must('volume', 'backup', 'blog_data');
+    await must('volume', 'restore', 'blog_data');
+    expect(await kept()).toBe(expected);
+    await must('stack', 'rm', 'blog');
   });
 
   it('let the first task on an empty host path initialise it, whatever its health check says', async () => {
@@ -246,6 +275,13 @@ services:
     expect((await nodeOf('saver_app')).name).not.toBe(name);
     await must('node', 'update', '--availability', 'active', name);
     expect(await inSkep('saver_app', 'cat /state')).toBe('saved\n');
+    write({ 'web.ini': 'mine' }, ['laptop']);
+    await deploy('-c saver.yaml --overwrite ./web.ini saver', { user: 'boss' });
+    write({ 'web.ini': 'too late' }, ['laptop']);
+    expect(await laptop('stack deploy --no-resolve-image -c saver.yaml saver', { user: 'boss' })).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining("The project's version of ./web.ini is not applied"),
+    });
     await must('stack', 'rm', 'saver');
   });
 

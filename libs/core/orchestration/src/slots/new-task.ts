@@ -1,5 +1,5 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { isJob, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
+import { isJob, isLocalVolume, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from '../task-condition.ts';
 import { hostDataOf } from '../volumes/host-data.ts';
@@ -11,6 +11,8 @@ export interface NewTaskOptions {
   readonly desiredState: 'ready' | 'running';
   readonly startNotBeforeMs?: number;
   readonly replaces?: Task;
+  /** Another task of the slot goes on running beside it. */
+  readonly overlaps?: boolean;
   readonly restarts?: RestartRecord | undefined;
   readonly holdReason?: string | undefined;
   /** Defaults to the service's current spec. */
@@ -64,12 +66,8 @@ export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): P
   return stranded === undefined ? {} : { standsInFor: stranded.id };
 }
 
-/**
- * Whether a stack's new task takes over its predecessor's anonymous volumes. Never with `start-first`, where both
- * containers would use them at once.
- */
-function keepsAnonymousVolumes({ service: { spec, updateStatus } }: ServiceContext, { slot }: NewTaskOptions): boolean {
-  if (slot.tasks.length === 0 || stackOfSpec(spec) === undefined || isJob(spec.mode)) return false;
-  const configs = updateStatus?.state === 'rollback-started' ? [spec.update, spec.rollback] : [spec.update];
-  return configs.every((one) => one?.order !== 'start-first');
+/** Other services start with new volumes, as on Swarm. A move or a restore never stops their tasks. */
+function keepsAnonymousVolumes({ service: { spec } }: ServiceContext, { slot, overlaps }: NewTaskOptions): boolean {
+  if (slot.tasks.length === 0 || overlaps === true || isJob(spec.mode)) return false;
+  return stackOfSpec(spec) !== undefined || spec.task.container.mounts.some(isLocalVolume);
 }

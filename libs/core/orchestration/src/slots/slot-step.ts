@@ -131,6 +131,7 @@ function refill(
   const task = makeTask(context, {
     slot,
     desiredState: waits ? 'ready' : 'running',
+    overlaps: slot.tasks.some((other) => other.desiredState === 'running' && context.isLive(other)),
     holdReason: dependency ?? (isEarly ? verdict.holdReason : undefined),
     restarts: verdict.restarts,
     ...(isEarly ? { startNotBeforeMs: verdict.notBeforeMs } : {}),

@@ -268,3 +268,22 @@ describe('an update', () => {
     expect(summarise(planFor(given('ingress')))).toEqual([]);
   });
 });
+
+it.each([
+  ['a stack', 'stop-first', true],
+  ['a stack', 'start-first', undefined],
+  ['a volume', 'stop-first', true],
+  ['neither', 'stop-first', undefined],
+])('hands anonymous volumes on with %s, in order %s: %s', (has, order, expected) => {
+  const { spec, ...rest } = service('updating', { order });
+  const labels = has === 'a stack' ? { 'com.docker.stack.namespace': 'shop' } : {};
+  const mounts = has === 'a volume' ? [{ type: 'volume', source: 'data', target: '/data', readOnly: false }] : [];
+  const given = {
+    ...rest,
+    spec: { ...spec, annotations: { labels }, task: { container: { image: 'app:2', mounts } } },
+  };
+  const created = planFor({ service: given, nodes, tasks: allOld })
+    .changes.flatMap(({ actions }) => actions)
+    .filter(({ action }) => action === 'create');
+  expect(created.map(({ object }) => object.keepsAnonymousVolumes)).toEqual([expected]);
+});

@@ -142,6 +142,7 @@ function replace(context: ServiceContext, { slot, outdated, draft }: SlotConditi
   const task = makeTask(context, {
     slot,
     desiredState: isBlocked ? 'ready' : 'running',
+    overlaps,
     ...(newest === undefined ? {} : { replaces: newest }),
   });
   draft.requireService(service).create(failedIfUnresolved(context, task), 'the service was updated');

@@ -33,7 +33,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   OutputCopies: { watchOutputs: 'raft-peer', getOutput: 'raft-peer', watchSeriesEntries: 'raft-peer' },
   Tunnels: { attachTunnel: 'node' },
   TaskApi: { dialTaskApi: 'node' },
-  ImageCopies: { fetchImage: 'node', fetchFiles: 'node' },
+  ImageCopies: { fetchImage: 'node', fetchFiles: 'node', fetchAnonymousVolumes: 'node' },
   Raft: { deliver: 'raft-peer', sendSnapshot: 'raft-peer' },
   RaftMembership: { joinRaft: 'manager' },
   ...OPERATOR_RULES,

@@ -1,4 +1,5 @@
-import type { ContainerSpec, ImageCopiesMethods, Service, Task } from '@skep/contracts';
+import { messageOf } from '@skep/base';
+import type { ContainerSpec, ImageCopiesMethods, Node, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { isPrefetching, isTransferred, sentFilesOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
@@ -6,23 +7,25 @@ import type { EnginePool } from '../pool/engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
 import type { CopyProgress } from './image-relay.ts';
 import type { ArtifactBackups, ImageSupply } from './image-supply.ts';
+import { copyAnonymousVolumes, findRemoteHolder } from '../projects/anonymous-copies.ts';
 import { type FilePool, spreadFiles, takeInventory } from '../projects/file-copies.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
 
 export interface ImageFetchDependencies {
-  readonly pool: Pick<EnginePool, 'engine'> & FilePool;
+  readonly pool: Pick<EnginePool, 'engine' | 'engines'> & FilePool;
   readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
   readonly backups: ArtifactBackups;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
   readonly serviceOf: (serviceId: string) => Service | undefined;
   readonly tasksOf: (serviceId: string) => readonly Task[];
+  readonly nodeOf: (nodeId: string) => Node | undefined;
   readonly clock: Clock;
 }
 
-/** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
+/** Serves the nodes' requests for images, files and volumes. A node gets only those of its own tasks and services. */
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
-  const { pool, images, backups, taskOf, serviceOf, tasksOf, clock } = dependencies;
+  const { pool, images, backups, taskOf, serviceOf, tasksOf, nodeOf, clock } = dependencies;
   const ownTask = async (taskId: string, context: CallContext): Promise<Task> => {
     const { caller } = context;
     const task = await taskOf(taskId, context);
@@ -44,6 +47,18 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         throw error instanceof DockerError ? new RpcError('unavailable', error.message) : error;
       }
       throw new RpcError('unavailable', failures[nodeId] ?? 'no node that answers has them. Deploy the stack again');
+    },
+    fetchAnonymousVolumes: async ({ taskId, volumes }, context) => {
+      const task = await ownTask(taskId, context);
+      const holder = findRemoteHolder(task, tasksOf(task.serviceId));
+      // A node that has only lost its session is about to be back, or down.
+      const isAwaited = nodeOf(holder?.nodeId ?? '')?.status.state === 'disconnected';
+      if (holder && (isAwaited || pool.engines().some(({ nodeId }) => nodeId === holder.nodeId))) {
+        await copyAnonymousVolumes(pool, { task, holder, volumes }, context.signal).catch((cause: unknown) => {
+          throw new RpcError('unavailable', messageOf(cause), { cause });
+        });
+      }
+      return {};
     },
     fetchImage: async ({ taskId, image: requested, acceptsUnnamed, pinnedId }, context, out) => {
       const { signal } = context;

@@ -12,7 +12,6 @@ import {
   volumeTags,
 } from '@skep/objects';
 import { runsInVolume } from '@skep/orchestration';
-import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
 import { measureVolumes } from '../local-volumes/checks/free-space.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
@@ -275,17 +274,13 @@ async function saveFiles(run: OperationRun, writer: SnapshotWriter, parts: reado
 /** False if a stop would do harm that a pause does not. */
 async function maybeStop(run: OperationRun): Promise<boolean> {
   const { sourceNodeId, volumes } = run.operation;
-  const [, loss] = await Promise.all([checkStoppable(run, 'stop'), findAnonymousData(run)]);
-  let obstacle = loss;
-  if (obstacle === undefined) {
-    await secureImages(run, sourceNodeId, volumes);
-    await takeStopTurn(run, 'stop').catch((error: unknown) => {
-      if (!(error instanceof UnsafeStop)) throw error;
-      obstacle = error.message;
-    });
-  }
-  if (obstacle !== undefined) {
-    await run.save({ notes: [`The volume's users were paused instead of stopped. ${obstacle}`] });
+  await checkStoppable(run, 'stop');
+  await secureImages(run, sourceNodeId, volumes);
+  try {
+    await takeStopTurn(run, 'stop');
+  } catch (error) {
+    if (!(error instanceof UnsafeStop)) throw error;
+    await run.save({ notes: [`The volume's users were paused instead of stopped. ${error.message}`] });
     return false;
   }
   await awaitStopped(run, 'stop');

@@ -1,6 +1,5 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { runsInBackup } from '@skep/orchestration';
-import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
@@ -55,7 +54,7 @@ async function noteMissingRuns(run: OperationRun): Promise<void> {
 async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation } = run;
   const { copies, volume: named, labels: planned } = RESTORE_STATE.read(operation);
-  await refuseLosses(run);
+  await checkStoppable(run, 'stop');
   await identifyCopies(run);
   if (copies.length > 0) {
     await createStaging(run);
@@ -89,19 +88,10 @@ async function fillAndCheck(run: OperationRun, turns: RepositoryTurns): Promise<
 async function stop(run: OperationRun): Promise<void> {
   if (!run.operation.stopsUsers) {
     await secureImages(run, run.operation.targetNodeId);
-    await refuseLosses(run);
+    await checkStoppable(run, 'stop');
     await takeStopTurn(run, 'stop');
   }
   await awaitStopped(run, 'stop');
-}
-
-async function refuseLosses(run: OperationRun): Promise<void> {
-  await checkStoppable(run, 'stop');
-  const loss = await findAnonymousData(run);
-  if (loss === undefined) return;
-  throw new OperationFailure(
-    `${loss} If they are the database that you dump, back it up, mount its volume at that path, deploy, and restore.`,
-  );
 }
 
 async function mustHaveCopies(run: OperationRun): Promise<void> {

@@ -309,15 +309,6 @@ describe('a backup', () => {
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
   });
 
-  it('pauses a task that has written to an anonymous volume', async () => {
-    const world = aWorld();
-    const before = world.running;
-    world.source.containers[0].Mounts = [{ Name: 'a'.repeat(64), Destination: '/real' }];
-    await world.backUp('data', 'stop').finish();
-    expect(world.operation.notes[0]).toMatch(/paused instead of stopped.*anonymous volume at \/real/);
-    expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
-  });
-
   it.each([
     ['is gone', { exists: false }, 'cannot be found'],
     ['is empty', { snapshots: [] }, 'has no backup of the volume "data"'],

@@ -1,6 +1,6 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
-import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { hostPinLabelOf, isSwarmContainer, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { removeHelper } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
@@ -36,11 +36,6 @@ export interface VolumeUser {
   /** A task of a Docker Swarm on the same engine. */
   readonly isOfSwarm: boolean;
   readonly imageId: string;
-  readonly createdAtS: number;
-  /** Its volumes. */
-  readonly mounts: readonly { readonly name: string; readonly target: string }[];
-  /** The anonymous volumes that are older than the container. */
-  readonly keptVolumes: readonly string[];
 }
 
 interface ListedVolume extends VolumeJson {
@@ -54,8 +49,6 @@ interface ContainerJson {
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly State?: string;
   readonly ImageID?: string;
-  readonly Created?: number;
-  readonly Mounts?: readonly { readonly Name?: string; readonly Destination: string }[] | null;
 }
 
 /** The requests that operations make about one node's volumes. Each has a deadline, and rejects with DockerError. */
@@ -123,15 +116,12 @@ export class VolumeNode {
     );
     return [...new Map(found.flat().map((one) => [one.Id, one])).values()]
       .filter(({ Labels }) => Labels?.[OPERATION_LABEL] === undefined)
-      .map(({ Id, Names, Labels, ImageID = '', Created = 0, Mounts }) => ({
+      .map(({ Id, Names, Labels, ImageID = '' }) => ({
         id: Id,
         name: Names?.[0]?.slice(1) ?? Id,
         isTask: Labels?.[TASK_ID_LABEL] !== undefined && !isSwarmContainer(Labels),
         isOfSwarm: isSwarmContainer(Labels),
         imageId: ImageID,
-        createdAtS: Created,
-        keptVolumes: Labels?.[KEPT_VOLUMES_LABEL]?.split(' ') ?? [],
-        mounts: (Mounts ?? []).map(({ Name = '', Destination }) => ({ name: Name, target: Destination })),
       }));
   }
 

@@ -93,7 +93,7 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
     ...{ engine, clusterId, clock, logger, directory: `${state.workerPath}/projects` },
     local: new LocalEngine(dockerSocketPath, settings.hostname || hostname()),
     tasks: () => agent.tasks.allTasks(),
-    fetchFiles: (request, within) => fetcher.fetchFiles(request, within),
+    callManager: (ask) => fetcher.call(ask),
     onChanged: () => descriptionChanged.raise(),
   });
   const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, projects, dockerSocketPath });

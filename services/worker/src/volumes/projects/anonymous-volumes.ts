@@ -1,21 +1,37 @@
 // As in Compose, a new container takes over the anonymous volumes of the one that it replaces.
 import { posix } from 'node:path';
-import type { Mount, Task } from '@skep/contracts';
+import { messageOf } from '@skep/base';
+import type { AnonymousVolume, ImageCopiesMethods, Mount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { KEPT_VOLUMES_LABEL, positionOfTask } from '@skep/objects';
-import type { ContainerCreation, ContainerEngine, ContainerInspection } from '@skep/ports';
+import { deepEqual, KEPT_VOLUMES_LABEL, positionOfTask } from '@skep/objects';
+import {
+  type ContainerCreation,
+  type ContainerEngine,
+  type ContainerInspection,
+  EngineError,
+  type RpcClient,
+  RpcError,
+} from '@skep/ports';
 import { hasFilesAt, inspectImage } from './image-files.ts';
+
+const COPY_MS_MAX = 48 * 3_600_000;
 
 export interface AnonymousVolumeDependencies {
   readonly engine: Pick<ContainerEngine, 'inspectContainer'>;
   readonly local: HelperEngine;
   /** This node's tasks, including those that have ended. */
   readonly tasks: () => readonly Task[];
+  readonly callManager: (ask: (client: RpcClient<ImageCopiesMethods>) => Promise<unknown>) => Promise<void>;
+}
+
+interface Predecessor {
+  readonly task: Task;
+  readonly container: ContainerInspection;
 }
 
 /**
- * Adds the previous container's anonymous volumes to the creation. A volume is not kept if the image has files at its
- * path, such as node_modules, because it would hide the new image's files.
+ * Adds the previous container's anonymous volumes to the creation. An update does not keep a volume at whose path the
+ * image has files, such as node_modules, because it would hide the new ones.
  */
 export async function withKeptVolumes(
   parts: AnonymousVolumeDependencies,
@@ -23,19 +39,25 @@ export async function withKeptVolumes(
   creation: ContainerCreation,
   signal: AbortSignal,
 ): Promise<ContainerCreation> {
-  const former = task.keepsAnonymousVolumes === true ? await formerVolumesOf(parts, task, signal) : [];
-  if (former.length === 0) return creation;
+  const former = new Map<string, { readonly source: string; readonly isUpdate: boolean }>();
+  for (const { task: other, container } of await predecessorsOf(parts, task, signal)) {
+    for (const [target, source] of Object.entries(container.anonymousVolumes ?? {})) {
+      if (former.has(target) || other.spec.container.mounts.some((one) => one.source === source)) continue;
+      former.set(target, { source, isUpdate: !deepEqual(other.spec, task.spec) });
+    }
+  }
+  if (former.size === 0) return creation;
   const { spec, files = [] } = creation;
   const image = await inspectImage(parts.local, spec.image, signal);
   const declared = Object.keys(image.Config?.Volumes ?? {}).map((target) => posix.resolve('/', target));
   const kept: Mount[] = [];
-  for (const [target, source] of former) {
+  for (const [target, { source, isUpdate }] of former) {
     const isThere = (one: { readonly target: string }): boolean => posix.resolve(one.target) === target;
     const own = spec.mounts.find(isThere);
     const isAnonymous = own
       ? own.type === 'volume' && own.source === ''
       : declared.includes(target) && !files.some(isThere);
-    if (!isAnonymous || (await hasFilesAt(parts.local, image.Id, target, signal))) continue;
+    if (!isAnonymous || (isUpdate && (await hasFilesAt(parts.local, image.Id, target, signal)))) continue;
     kept.push({ type: 'volume', readOnly: false, tmpfsSizeBytes: 0, ...own, source, target });
   }
   if (kept.length === 0) return creation;
@@ -44,27 +66,49 @@ export async function withKeptVolumes(
   return { ...creation, labels, spec: { ...spec, mounts: [...others, ...kept] } };
 }
 
-/** Pairs of a target and a name, each from the slot's latest container that has a volume there. */
-async function formerVolumesOf(
-  { engine, tasks }: AnonymousVolumeDependencies,
+/** Has the managers fill the container's anonymous volumes, unless the task that it replaces started on this node. */
+export async function fetchKeptVolumes(
+  parts: AnonymousVolumeDependencies,
   task: Task,
+  { id, anonymousVolumes }: ContainerInspection,
   signal: AbortSignal,
-): Promise<readonly (readonly [string, string])[]> {
-  const earlier = tasks()
-    .filter(
-      ({ id, serviceId, slot, status }) =>
-        id !== task.id && serviceId === task.serviceId && slot === task.slot && status.container,
-    )
-    .sort((a, b) => positionOfTask(b) - positionOfTask(a));
-  const volumes = new Map<string, string>();
-  for (const { spec, status } of earlier) {
-    const container = await engine.inspectContainer(status.container?.containerId ?? '', signal);
-    for (const [target, name] of Object.entries(container?.anonymousVolumes ?? {})) {
-      if (!volumes.has(target) && !spec.container.mounts.some(({ source }) => source === name))
-        volumes.set(target, name);
-    }
+): Promise<void> {
+  if (task.keepsAnonymousVolumes !== true || anonymousVolumes === undefined) return;
+  const replaced = (await predecessorsOf(parts, task, signal)).find((one) => one.task.id === task.replacesTaskId);
+  if (replaced !== undefined && replaced.container.status !== 'created') return;
+  const { Image } = await parts.local.json<{ Image: string }>({ path: `/containers/${id}/json`, signal });
+  const volumes: AnonymousVolume[] = [];
+  for (const [target, name] of Object.entries(anonymousVolumes)) {
+    if (task.spec.container.mounts.some(({ source }) => source === name)) continue;
+    volumes.push({ name, target, hidesImageFiles: await hasFilesAt(parts.local, Image, target, signal) });
   }
-  return [...volumes];
+  await parts
+    .callManager((client) =>
+      client.fetchAnonymousVolumes({ taskId: task.id, volumes }, { signal, deadlineMs: COPY_MS_MAX }),
+    )
+    .catch((cause: unknown) => {
+      // The managers are of the previous release.
+      if (cause instanceof RpcError && cause.code === 'unimplemented') return;
+      const problem = `cannot copy the previous task's anonymous volumes: ${messageOf(cause)}`;
+      throw new EngineError('failed', problem, 'temporary', { cause });
+    });
+}
+
+/** The slot's containers on this node, from the one that ran last. A failed `start-first` update leaves a newer one. */
+async function predecessorsOf(
+  { engine, tasks }: AnonymousVolumeDependencies,
+  { id, serviceId, slot, keepsAnonymousVolumes }: Task,
+  signal: AbortSignal,
+): Promise<readonly Predecessor[]> {
+  const found: Predecessor[] = [];
+  for (const task of keepsAnonymousVolumes === true ? tasks() : []) {
+    if (task.id === id || task.serviceId !== serviceId || task.slot !== slot || !task.status.container) continue;
+    const container = await engine.inspectContainer(task.status.container.containerId, signal);
+    if (container !== undefined) found.push({ task, container });
+  }
+  const endOf = ({ container }: Predecessor): number =>
+    container.pid === 0 ? container.finishedAtMs : Number.MAX_SAFE_INTEGER;
+  return found.sort((a, b) => endOf(b) - endOf(a) || positionOfTask(b.task) - positionOfTask(a.task));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { evictOldest, messageOf } from '@skep/base';
-import type { FetchFilesRequest, FilesEnd, Mount, NodeDescription, ProjectMount, Task } from '@skep/contracts';
+import type { FilesEnd, Mount, NodeDescription, ProjectMount, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api/error';
 import { Interruption } from '@skep/helper-containers';
 import {
@@ -31,7 +31,12 @@ import {
 } from '@skep/ports';
 import { NEW_VOLUME_LABEL } from '../local-volumes/local-volumes.ts';
 import type { MountHooks } from '../mount-hooks.ts';
-import { type AnonymousVolumeDependencies, removeKeptVolumes, withKeptVolumes } from './anonymous-volumes.ts';
+import {
+  type AnonymousVolumeDependencies,
+  fetchKeptVolumes,
+  removeKeptVolumes,
+  withKeptVolumes,
+} from './anonymous-volumes.ts';
 import { FileStore } from './file-store.ts';
 import { openFileTransfer } from './file-transfers.ts';
 import { inspectImage, resolveUser } from './image-files.ts';
@@ -51,7 +56,6 @@ export interface ProjectMountsDependencies extends AnonymousVolumeDependencies {
   readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'inspectVolume' | 'containerRoot'>;
   readonly directory: string;
   readonly clusterId: string;
-  readonly fetchFiles: (request: FetchFilesRequest, signal: AbortSignal) => Promise<void>;
   /** The result of `describe` may have changed. */
   readonly onChanged: () => void;
   readonly clock: Clock;
@@ -120,6 +124,7 @@ export class ProjectMounts implements MountHooks, Runnable {
   }
 
   async beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void> {
+    await fetchKeptVolumes(this.parts, task, container, signal);
     const mounts = volumeMountsOf(task);
     if (mounts.length === 0) return;
     await asStep(signal, async (within) => {
@@ -278,7 +283,9 @@ export class ProjectMounts implements MountHooks, Runnable {
     for (let other = this.fetches.get(key); other; other = this.fetches.get(key)) await other.catch(() => undefined);
     if (this.store.has(files)) return;
     const own = this.parts
-      .fetchFiles({ taskId: task.id, filesId: files.filesId }, signal)
+      .callManager((client) =>
+        client.fetchFiles({ taskId: task.id, filesId: files.filesId }, { signal, deadlineMs: STEP_MS_MAX }),
+      )
       .finally(() => this.fetches.delete(key));
     this.fetches.set(key, own);
     await own.catch((cause: unknown) => {

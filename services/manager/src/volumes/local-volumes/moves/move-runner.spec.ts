@@ -259,20 +259,13 @@ describe('a move whose service does not work on the target', () => {
   });
 });
 
-it.each([
-  ['the target lacks the space', (world) => (world.target.roomBytes = 5), 'to spare'],
-  [
-    'a task has anonymous data',
-    (world) => (world.source.containers[0].Mounts = [{ Name: 'a'.repeat(64) }]),
-    'anonymous',
-  ],
-])('stops and copies nothing if %s', async (_, arrange, error) => {
+it('stops and copies nothing if the target lacks the space', async () => {
   const { world, passes } = aMove();
-  arrange(world);
+  world.target.roomBytes = 5;
   world.start();
   await world.finish();
   expect([world.operation.error, world.operation.stoppedAtMs, passes]).toEqual([
-    expect.stringContaining(error),
+    expect.stringContaining('to spare'),
     undefined,
     [],
   ]);

@@ -1,5 +1,4 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import { findAnonymousData } from '../checks/anonymous-volumes.ts';
 import { measureVolumes, withFreeSpace } from '../checks/free-space.ts';
 import { secureImages } from '../checks/service-images.ts';
 import { identifyCopies } from '../copies/identify.ts';
@@ -50,7 +49,7 @@ export class MoveRunner implements OperationRunner {
   private async prepare(run: OperationRun): Promise<void> {
     const isStagingEmpty = isInPhase(run.operation, 'waiting');
     const labels = await readLabels(run);
-    await refuseLosses(run);
+    await checkStoppable(run, 'refuse');
     await identifyCopies(run);
     await createStaging(run);
     await secureImages(run, run.operation.targetNodeId);
@@ -83,7 +82,7 @@ export class MoveRunner implements OperationRunner {
   private async copyStopped(run: OperationRun): Promise<void> {
     refuseChangedCluster(run);
     if (!run.operation.stopsUsers) {
-      await refuseLosses(run);
+      await checkStoppable(run, 'refuse');
       await takeStopTurn(run, 'stop');
     }
     await awaitStopped(run, 'refuse');
@@ -141,12 +140,6 @@ function refuseChangedCluster(run: OperationRun): void {
   const target = view.get('node', targetNodeId);
   const refusal = standaloneRefusal(view, volumes) ?? (target && targetRefusal(view, volumes, target));
   if (refusal !== undefined) throw new OperationFailure(refusal);
-}
-
-async function refuseLosses(run: OperationRun): Promise<void> {
-  await checkStoppable(run, 'refuse');
-  const loss = await findAnonymousData(run);
-  if (loss !== undefined) throw new OperationFailure(loss);
 }
 
 function oldCopyNotes({ view, operation }: OperationRun): readonly string[] {
