@@ -1,6 +1,6 @@
 import type { LocalVolume, VolumeOperation } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -59,7 +59,7 @@ async function startRestores(
   terminal: Terminal,
 ): Promise<readonly VolumeOperation[]> {
   const started: VolumeOperation[] = [];
-  for (const { name } of volumes) {
+  for (const { name, nodeId, copies } of volumes) {
     if (started.some((operation) => operation.volumes.includes(name))) continue;
     try {
       const request = { name, node, snapshot: '', source: '' };
@@ -73,7 +73,9 @@ async function startRestores(
       warn(terminal, ...warnings);
     } catch (error) {
       if (!isAboutVolume(error)) throw error;
-      failures.set(name, error.message);
+      const copy = failedWith(error, 'not-found') && copies.find((one) => one.nodeId !== nodeId && one.name === name);
+      const offer = copy ? ` For an older copy, run "swarmctl volume adopt ${name} ${copy.hostname}".` : '';
+      failures.set(name, error.message + offer);
     }
   }
   return started;
