@@ -25,38 +25,39 @@ export interface RemovalOptions {
   readonly hasContainer?: (nodeId: string, containerId: string) => Promise<boolean>;
 }
 
-/** Removes a stack's services, maintenance, secrets, configs and networks. Throws DeployError with what remains. */
-export async function removeStack(control: Control, stack: string, options: RemovalOptions): Promise<void> {
+/**
+ * Removes stacks with their services, maintenance, secrets, configs and networks. All services go first, because one
+ * stack may use another's objects. Throws DeployError with what remains.
+ */
+export async function removeStacks(control: Control, names: readonly string[], options: RemovalOptions): Promise<void> {
   const { onStep, detach = false } = options;
-  // A deploy or rollback that is still writing would create services again.
-  const isStill = async (): Promise<boolean> => (await listRevisions(options.stacks, stack))[0]?.state !== 'applying';
-  if (!(await isStill())) {
-    const busy = `Stack "${stack}" is being deployed or rolled back`;
-    onStep({ kind: 'warning', message: `${busy}. Waiting up to ${durationText(REMOVAL_TIMEOUT_MS)} for that.` });
-    if (!(await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options))) {
-      const remedy =
-        `Try again when "swarmctl stack history ${stack}" shows its end. ` +
-        `A rollback first waits for a running migration, unless you remove that service.`;
-      throw new DeployError([refused(`${busy}, so nothing was removed. ${remedy}`)]);
-    }
-  }
+  const stacks = new Set(names);
+  for (const stack of stacks) await waitUntilStill(stack, options);
   const inventory = await readInventory(control);
   const own = <T extends Named>(objects: Iterable<T>): readonly T[] =>
-    [...objects].filter((one) => stackOf(one) === stack);
+    [...objects].filter((one) => isAmong(stacks, stackOf(one)));
   const services = own(inventory.services.values());
   const resources = [...FILE_KINDS, 'network' as const].flatMap((kind) =>
-    own<Named & { readonly id: string }>(inventory[kind]).map((object) => ({
-      kind,
-      id: object.id,
-      name: nameOf(object),
-    })),
+    own<Named & { readonly id: string }>(inventory[kind]).map((object) => ({ kind, object })),
   );
-  const hasMaintenance = await isInMaintenance(stack, options);
-  if (services.length + resources.length === 0 && !hasMaintenance) {
-    throw new DeployError([refused(`Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`)]);
+  const inMaintenance: string[] = [];
+  for (const stack of stacks) if (await isInMaintenance(stack, options)) inMaintenance.push(stack);
+  const found = new Set([
+    ...services.map(stackOf),
+    ...resources.map(({ object }) => stackOf(object)),
+    ...inMaintenance,
+  ]);
+  const unknown = [...stacks].filter((stack) => !found.has(stack));
+  if (unknown.length > 0) {
+    const outcome = stacks.size > 1 ? ', so nothing was removed' : '';
+    throw new DeployError(
+      unknown.map((stack) =>
+        refused(`Stack "${stack}" was not found${outcome}. List stacks with "swarmctl stack ls".`),
+      ),
+    );
   }
   // Listed first, because a task that has already stopped is deleted at once, before its container is.
-  const tasksBefore = detach ? [] : await listStackTasks(control, stack, inventory);
+  const tasksBefore = detach ? [] : await listStackTasks(control, stacks, inventory);
   for (const service of services) {
     await control.removeService({ reference: service.id }, READ).catch((error: unknown) => {
       // The leader has just removed a retiring service.
@@ -65,17 +66,18 @@ export async function removeStack(control: Control, stack: string, options: Remo
     onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
   }
   // After the services, so that no visitor reaches them in between.
-  if (hasMaintenance) {
+  for (const stack of inMaintenance) {
     await options.stacks?.setMaintenance({ stack }, READ);
     onStep({ kind: 'maintenance', name: stack, action: 'removed' });
   }
   const problems: Problem[] = [];
   if (!detach) {
-    const tasks = [...tasksBefore, ...(await listStackTasks(control, stack, inventory))];
+    const tasks = [...tasksBefore, ...(await listStackTasks(control, stacks, inventory))];
     problems.push(...(await waitForTasks(control, new Map(tasks.map((task) => [task.id, task])).values(), options)));
   }
   const endsAtMs = options.clock.monotonicMs() + (detach || problems.length > 0 ? 0 : REMOVAL_TIMEOUT_MS);
-  for (const { kind, id, name } of resources) {
+  for (const { kind, object } of resources) {
+    const [id, name] = [object.id, nameOf(object)];
     let refusal = '';
     const tryRemove = async (): Promise<boolean> => {
       try {
@@ -97,16 +99,36 @@ export async function removeStack(control: Control, stack: string, options: Remo
   if (problems.length > 0) throw new DeployError(problems);
 }
 
+/** A deploy or rollback that is still writing would create services again. */
+async function waitUntilStill(stack: string, options: RemovalOptions): Promise<void> {
+  const isStill = async (): Promise<boolean> => (await listRevisions(options.stacks, stack))[0]?.state !== 'applying';
+  if (await isStill()) return;
+  const busy = `Stack "${stack}" is being deployed or rolled back`;
+  options.onStep({ kind: 'warning', message: `${busy}. Waiting up to ${durationText(REMOVAL_TIMEOUT_MS)} for that.` });
+  if (await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options)) return;
+  const remedy =
+    `Try again when "swarmctl stack history ${stack}" shows its end. ` +
+    `A rollback first waits for a running migration, unless you remove that service.`;
+  throw new DeployError([refused(`${busy}, so nothing was removed. ${remedy}`)]);
+}
+
+function isAmong(stacks: ReadonlySet<string>, stack: string | undefined): boolean {
+  return stack !== undefined && stacks.has(stack);
+}
+
 async function isInMaintenance(stack: string, { stacks }: RemovalOptions): Promise<boolean> {
   return (await stacks?.getMaintenance({ stack, versionIndex: 0 }, READ))?.enabled === true;
 }
 
 /** Includes the tasks of services that were removed earlier. */
-async function listStackTasks(control: Control, stack: string, { services }: Inventory): Promise<readonly Task[]> {
+async function listStackTasks(
+  control: Control,
+  stacks: ReadonlySet<string>,
+  { services }: Inventory,
+): Promise<readonly Task[]> {
   const owners = new Map([...services.values()].map((service) => [service.id, stackOf(service)]));
-  return (await listTasks(control, {})).filter(
-    ({ serviceId, spec }) =>
-      (owners.has(serviceId) ? owners.get(serviceId) : spec.container.labels[STACK_LABEL]) === stack,
+  return (await listTasks(control, {})).filter(({ serviceId, spec }) =>
+    isAmong(stacks, owners.has(serviceId) ? owners.get(serviceId) : spec.container.labels[STACK_LABEL]),
   );
 }
 

@@ -1,6 +1,6 @@
 import { messageOf, type SeededRandom } from '@skep/base';
 import type { StackRevision } from '@skep/contracts';
-import { DeployError, deployStack, removeStack, type StackRequest, stackOf } from '@skep/deploy';
+import { DeployError, deployStack, removeStacks, type StackRequest, stackOf } from '@skep/deploy';
 import { READ } from '@skep/deploy/control';
 import { type Clock, RpcError } from '@skep/ports';
 import { machineIn, type PlaneTruth } from './plane-truth.ts';
@@ -178,7 +178,7 @@ export class StackUsers {
   private async remove({ stack }: StackFile): Promise<void> {
     const { api, clock, checker } = this.parts;
     const removed = checker.removing(stack);
-    await removeStack(api.Control, stack, {
+    await removeStacks(api.Control, [stack], {
       stacks: api.Stacks,
       onStep: () => undefined,
       clock: { monotonicMs: () => clock.monotonicMs(), sleep: (durationMs) => clock.sleep(durationMs, NEVER) },

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { removeStack } from '@skep/deploy';
+import { removeStacks } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -19,17 +19,15 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
     .option('-d, --detach', 'Do not wait for tasks to stop; networks that they still use remain');
   addHostFlag(command);
   command.action(async (stacks: readonly string[], { detach = false }: { readonly detach?: boolean }) => {
-    await withConnection(addressFor(command, terminal), async (connection) => {
-      for (const stack of stacks) {
-        await removeStack(connection.control, stack, {
-          detach,
-          stacks: connection.stacks,
-          onStep: printStep(terminal),
-          clock: { monotonicMs: () => performance.now(), sleep },
-          hasContainer: (nodeId, containerId) => hasContainer(connection, nodeId, containerId),
-        }).catch(rethrowProblems());
-      }
-    });
+    await withConnection(addressFor(command, terminal), (connection) =>
+      removeStacks(connection.control, stacks, {
+        detach,
+        stacks: connection.stacks,
+        onStep: printStep(terminal),
+        clock: { monotonicMs: () => performance.now(), sleep },
+        hasContainer: (nodeId, containerId) => hasContainer(connection, nodeId, containerId),
+      }).catch(rethrowProblems()),
+    );
   });
 }
 

@@ -1,4 +1,4 @@
-import { removeStack } from '@skep/deploy';
+import { removeStacks } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aNode } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
@@ -106,7 +106,7 @@ describe("a stack's maintenance", () => {
     const { routes } = await client('Proxy').listRoutes({});
     expect(routes.filter(({ maintenance }) => maintenance).map(({ stack }) => stack)).toEqual(['shop']);
     const options = { stacks: client('Stacks'), detach: true, onStep: () => {}, clock: { monotonicMs: () => 0 } };
-    await removeStack(client('Control'), 'shop', options);
+    await removeStacks(client('Control'), ['shop'], options);
     expect(await listed()).toEqual([]);
   });
 });
