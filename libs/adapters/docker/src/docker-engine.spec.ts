@@ -200,6 +200,16 @@ describe('an engine that misbehaves', () => {
   });
 
   it.each([
+    [500, 'Head "https://r.example.com/v2/web/manifests/1": no basic auth credentials', true],
+    [404, 'pull access denied for team/web, repository does not exist', true],
+    [500, 'mkdir /var/lib/docker/tmp: permission denied', false],
+  ])('names the flag for credentials if the registry wants some: %i %s', async (status, message, isNamed) => {
+    const { engine } = await engineThat(reply(status, { message }));
+    const error = await failureOf(engine.pullImage('team/web', '', signal));
+    expect(error.message.includes('--with-registry-auth')).toBe(isNamed);
+  });
+
+  it.each([
     [500, { message: 'Get "https://r.example.com/v2/": dial tcp: connection refused' }, 'pull-failed'],
     [500, { message: 'Get "https://r.example.com/v2/": unauthorized: authentication required' }, 'image-not-found'],
     [404, { message: 'pull access denied for web' }, 'image-not-found'],

@@ -14,6 +14,9 @@ const STALL_MS = 60_000;
 /** Progress lines are short; what is longer is not progress. */
 const LINE_LENGTH_MAX = 64 * 1024;
 
+/** The registry wants credentials, or other ones. Docker Hub answers so for an image that does not exist, too. */
+const NEEDS_LOGIN = /(?<!permission )denied|unauthorized|forbidden|HTTP 40[13]|authentication required|no basic auth/i;
+
 /** Outcomes that another attempt will not change: the registry has answered, and the answer is no. */
 const FINAL = new RegExp(
   [
@@ -157,6 +160,7 @@ function refusal(image: string, problem: string): EngineError {
 
 function remedyFor(problem: string): string {
   if (problem.includes('no space left on device')) return `. ${IMAGE_DISK_REMEDY}`;
+  if (NEEDS_LOGIN.test(problem)) return '. If the image is private, run "docker login", and pass --with-registry-auth';
   const platform = /no matching manifest for (\w+\/\w+)/.exec(problem)?.[1];
   return platform === undefined ? '' : `. Build it with "--platform ${platform}"`;
 }
