@@ -51,6 +51,11 @@ export async function listFolder(context: string): Promise<Folder> {
   return { context, entries: await listEntries(context, rules) };
 }
 
+/** Windows has no execute bit, so Docker's clients give every entry from there one, and only its owner may write. */
+export function sentMode(mode: number): number {
+  return process.platform === 'win32' ? (mode | 0o111) & ~0o022 : mode;
+}
+
 /** A tar archive of a local context, for the classic builder. */
 export function packContext(build: LocalBuild, listing: ContextListing): BuildContext {
   const { context, text, rules, entries: listed, replaced = [] } = listing;
@@ -70,8 +75,9 @@ export function packContext(build: LocalBuild, listing: ContextListing): BuildCo
     for (const [name, content] of added) yield tarFile({ path: name }, Buffer.from(content));
     // "./" keeps tar from reading a name that starts with "@" as an archive.
     const paths = [...entries].filter((entry) => !added.has(entry)).map((entry) => `./${entry}`);
+    const onWriteEntry = (entry: { mode?: number }): void => void (entry.mode &&= sentMode(entry.mode));
     if (paths.length === 0) yield tarEnd();
-    else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true }, paths);
+    else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true, onWriteEntry }, paths);
   }
   const archive = Readable.from(blocks(), { objectMode: false });
   return { archive, dockerfile: isAdded ? ADDED_DOCKERFILE : relative };

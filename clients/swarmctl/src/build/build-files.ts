@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import type { IncomingHttpHeaders } from 'node:http2';
 import path from 'node:path';
-import type { ContextListing, Folder } from './build-context.ts';
+import { type ContextListing, type Folder, sentMode } from './build-context.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 
 /** The name under which BuildKit gets the Dockerfile, whatever its path on this machine is. */
@@ -96,7 +96,7 @@ function withParents(entries: readonly string[]): readonly string[] {
 async function statOf(context: string, entry: string): Promise<object> {
   const file = path.join(context, entry);
   const stats = await lstat(file, { bigint: true });
-  const unix = Number(stats.mode);
+  const unix = sentMode(Number(stats.mode));
   const mode =
     (unix & 0o777) +
     (stats.isDirectory() ? GO_MODE.directory : 0) +

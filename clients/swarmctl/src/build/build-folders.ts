@@ -24,8 +24,7 @@ export function folderLookup(
   // Cached, because BuildKit asks for each context twice, and searching it for secrets reads all its files.
   const folders = new Map<string, Promise<Folder>>();
   return (servedName) => {
-    const folder =
-      folders.get(servedName) ?? list(servedName).then((one) => withoutSecrets(one, main?.text ?? '', redaction));
+    const folder = folders.get(servedName) ?? list(servedName).then((one) => withoutSecrets(one, redaction));
     folders.set(servedName, folder);
     return folder;
   };

@@ -101,8 +101,7 @@ async function buildClassically(api: RemoteEngine, given: StackBuild, options: B
   if (given.secrets.length > 0 || given.ssh.length > 0 || hasFolders) options.warn(CLASSIC_LIMITS);
   const build = await withContextsInlined(given, options);
   const listing = path.isAbsolute(build.context) ? await listContext(build) : undefined;
-  const local =
-    listing && packContext(build, { ...listing, ...(await withoutSecrets(listing, listing.text, options)) });
+  const local = listing && packContext(build, { ...listing, ...(await withoutSecrets(listing, options)) });
   // This builder cannot ask for credentials, so it gets those of the registries that the build may name.
   const text = [listing?.text, ...Object.values(build.args)].join('\n');
   const isNamed = (registry: string): boolean => !local || registry === 'docker.io' || text.includes(registry);

@@ -26,6 +26,24 @@ it('is the same for another checkout, whatever its ignored files', async () => {
   expect(await other.digest()).toBe(await one.digest());
 });
 
+it('lets the event loop run while it reads', async () => {
+  const { build } = checkout();
+  let hasRun = false;
+  // The images are looked up last before the files are read.
+  const imageIdOf = async () => void setImmediate(() => (hasRun = true));
+  await digestInputs({ ...build, additionalContexts: [] }, { imageIdOf });
+  expect(hasRun).toBe(true);
+});
+
+it('reads a large file to its end', async () => {
+  const { write, digest } = checkout();
+  const digestWith = (end) => {
+    write('app/large', 'x'.repeat(2 ** 21) + end);
+    return digest();
+  };
+  expect(await digestWith('a')).not.toBe(await digestWith('b'));
+});
+
 it.each([
   ["a file's content", ({ write }) => write('app/main.js', 'two')],
   ["a file's name", ({ root }) => renameSync(`${root}/app/main.js`, `${root}/app/next.js`)],

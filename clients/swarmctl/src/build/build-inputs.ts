@@ -1,14 +1,17 @@
 // A digest of all that a build reads, which is the same for each checkout of the same sources. An image's ID cannot
 // show that: an engine without the build cache gives the same sources a new one.
 import { createHash } from 'node:crypto';
-import { lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
+import { createReadStream, lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { imageUsesOf } from '@skep/adapter-docker/dockerfile';
 import type { StackBuild } from '@skep/compose';
 import { type Folder, listContext, listFolder } from './build-context.ts';
 
 /** Of one folder. Further files are identified by their size and time of change, so no deploy reads gigabytes. */
 const READ_BYTES_MAX = 256 * 1024 * 1024;
+/** Synchronous calls are much faster for thousands of small files. A larger one is streamed. */
+const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 /** An ADD whose source is a URL, or a variable that may hold one. */
 const REMOTE_ADD = /^\s*ADD\s(?:.*[\\`]\s*\n)*.*(?::\/\/|git@|\$)/im;
 
@@ -36,25 +39,35 @@ export async function digestInputs(build: StackBuild, options: InputOptions): Pr
   const folders = await Promise.all(
     named.flatMap((one) => (one.kind === 'folder' ? listFolder(one.source).catch(() => undefined) : [])),
   );
-  const files = [main, ...folders].map((folder) => folder && digestFolder(folder, unchangedSinceMs));
+  const files: (string | undefined)[] = [];
+  for (const folder of [main, ...folders]) files.push(folder && (await digestFolder(folder, unchangedSinceMs)));
   if (files.includes(undefined)) return undefined;
   const settings = [args, target, labels, network, extraHosts, platforms, named.map(({ name, kind }) => [name, kind])];
   return sha256(JSON.stringify([main.text, settings, references, imageIds, files]));
 }
 
-function digestFolder({ context, entries }: Folder, unchangedSinceMs: number): string | undefined {
+async function digestFolder({ context, entries }: Folder, unchangedSinceMs: number): Promise<string | undefined> {
+  let bytesLeft = READ_BYTES_MAX;
+  const contentOf = async (file: string, stats: Stats): Promise<string> => {
+    if (!stats.isFile()) return stats.isSymbolicLink() ? readlinkSync(file) : '';
+    if (stats.size > bytesLeft) return `${stats.size} ${stats.ctimeMs}`;
+    bytesLeft -= stats.size;
+    if (stats.size <= SMALL_FILE_BYTES_MAX) return sha256(readFileSync(file));
+    const hash = createHash('sha256');
+    for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
+    return hash.digest('hex');
+  };
   try {
-    const found = entries.map((entry) => ({ entry, stats: lstatSync(path.join(context, entry)) }));
-    const changes = [lstatSync(context), ...found.map(({ stats }) => stats)];
-    if (changes.some(({ ctimeMs }) => ctimeMs > unchangedSinceMs)) return undefined;
-    let bytesLeft = READ_BYTES_MAX;
-    const contentOf = (file: string, stats: Stats): string => {
-      if (!stats.isFile()) return stats.isSymbolicLink() ? readlinkSync(file) : '';
-      if (stats.size > bytesLeft) return `${stats.size} ${stats.ctimeMs}`;
-      bytesLeft -= stats.size;
-      return sha256(readFileSync(file));
-    };
-    const rows = found.map(({ entry, stats }) => [entry, stats.mode, contentOf(path.join(context, entry), stats)]);
+    if (lstatSync(context).ctimeMs > unchangedSinceMs) return undefined;
+    const rows: unknown[] = [];
+    for (const entry of entries) {
+      // The connection's keepalive needs the event loop.
+      await setImmediate();
+      const file = path.join(context, entry);
+      const stats = lstatSync(file);
+      if (stats.ctimeMs > unchangedSinceMs) return undefined;
+      rows.push([entry, stats.mode, await contentOf(file, stats)]);
+    }
     return sha256(JSON.stringify(rows));
   } catch {
     // The build reports an unreadable file, if it needs it.

@@ -47,7 +47,7 @@ export function inlineContexts(
   const plain = dockerfile.replace(/^\uFEFF/, '');
   const uses = imageUsesOf(plain, new Map(Object.entries(build.args)));
   const text = uses.toSorted((a, b) => b.start - a.start).reduce(replace, plain);
-  const why = `The Dockerfile names no such image, and replacing a stage ${NEEDS_ENGINE}.`;
+  const why = `The Dockerfile names no such image, and replacing a stage ${NEEDS_ENGINE}. Remove it, or upgrade.`;
   return { text, warnings: [...unused].map(({ name }) => `the additional context "${name}" is ignored. ${why}`) };
 }
 

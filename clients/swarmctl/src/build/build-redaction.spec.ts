@@ -4,10 +4,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { listFolder } from './build-context.ts';
 import { withoutSecrets } from './build-redaction.ts';
 
-const MOUNT = '\nRUN --mount=type=secret,id=token make';
-
 /** The secrets are the variable TOKEN, and the file "token", which the stack names through a link. */
-async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
+async function redact(files, onWarning = () => {}) {
   const root = mkdtempSync(`${tmpdir()}/skep-redaction-`);
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(`${root}/conf`);
@@ -17,22 +15,28 @@ async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
   const sources = [{ text: 'invented-value', variable: 'TOKEN' }, { path: `${root}/${files.token ? 'link' : 'none'}` }];
   const builds = sources.map((source) => ({ secrets: [{ source }], ssh: [] }));
   const warnings = [];
-  const folder = await withoutSecrets(await listFolder(root), dockerfile, {
+  const folder = await withoutSecrets(await listFolder(root), {
     builds,
     envFiles: [`${root}/conf/given`],
-    warn: (one) => warnings.push(one),
+    warn: (one) => onWarning(warnings.push(one)),
   });
   return { ...folder, warnings };
 }
 
-it.each([
-  [`COPY . .${MOUNT}`, false],
-  [`COPY ./token .env ./${MOUNT}`, true],
-  ['COPY . .', true],
-])('warns of secrets in the context of %j, and sends them: %s', async (dockerfile, isSent) => {
-  const { entries, replaced, warnings } = await redact({ token: 'x', '.env': 'TOKEN=y' }, dockerfile);
-  expect([entries.includes('token'), !replaced.has('.env')]).toEqual([isSent, isSent]);
-  expect(warnings).toEqual(Array(2).fill(expect.stringContaining(isSent ? 'can be copied' : 'is left out')));
+it('leaves secrets out of the context, and warns', async () => {
+  const { entries, replaced, warnings } = await redact({ token: 'x', '.env': 'TOKEN=y' });
+  expect([entries.includes('token'), replaced.get('.env')]).toEqual([false, '']);
+  expect(warnings).toEqual(Array(2).fill(expect.stringContaining('is left out')));
+});
+
+it('lets the event loop run between files', async () => {
+  let hasRun;
+  const seen = [];
+  await redact({ 'a.env': 'TOKEN=x', 'b.env': 'TOKEN=x' }, () => {
+    seen.push(hasRun);
+    setImmediate(() => (hasRun = true));
+  });
+  expect(seen).toEqual([undefined, true]);
 });
 
 it.each([

@@ -2,6 +2,7 @@
 import { lstatSync, readFileSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import type { StackBuild } from '@skep/compose';
 import type { Folder } from './build-context.ts';
 import { SECRET_BYTES_MAX } from './build-secrets.ts';
@@ -23,11 +24,8 @@ export interface Redaction {
   readonly warn: (text: string) => void;
 }
 
-/**
- * Leaves out the files of secrets and keys, and the lines of env files that set a secret's variable. A Dockerfile that
- * mounts no secret, or copies such a file by name, depends on that copy and gets it. Each case gives a warning.
- */
-export async function withoutSecrets(folder: Folder, dockerfile: string, redaction: Redaction): Promise<Folder> {
+/** Leaves out the files of secrets and keys, and the lines of env files that set a secret's variable, and warns. */
+export async function withoutSecrets(folder: Folder, redaction: Redaction): Promise<Folder> {
   const { builds, envFiles, warn } = redaction;
   const sources = builds.flatMap(({ secrets, ssh }) => [...secrets.map(({ source }) => source), ...ssh]);
   if (sources.length === 0) return folder;
@@ -37,7 +35,6 @@ export async function withoutSecrets(folder: Folder, dockerfile: string, redacti
   const values = [...files.map(readSmallFile), ...sources.map((one) => ('text' in one ? one.text : ''))]
     .map((value) => value.trim())
     .filter(({ length }) => length >= VALUE_LENGTH_MIN);
-  const isNeeded = neededBy(dockerfile);
   const root = await realpath(folder.context);
   const named = folder.entries.filter((entry) => ENV_FILE.test(entry) && !EXAMPLE_FILE.test(entry));
   // An ignored .env can be a link to a file that is not ignored.
@@ -51,24 +48,21 @@ export async function withoutSecrets(folder: Folder, dockerfile: string, redacti
       warn(`${subject} ${file} ${outcome}. List the file in .dockerignore.`);
     };
     if (files.includes(file)) {
-      report('the secret file', isNeeded(entry));
-      if (!isNeeded(entry)) withheld.add(entry);
+      report('the secret file', false);
+      withheld.add(entry);
     } else if (values.length > 0 || withVariables.includes(file)) {
+      // The connection's keepalive needs the event loop.
+      await setImmediate();
       const text = readSmallFile(file);
       const rest = withVariables.includes(file) ? withoutVariables(text, variables) : text;
-      if (rest !== text) report('the build secret in', isNeeded(entry));
-      if (rest !== text && !isNeeded(entry)) replaced.set(entry, rest);
+      if (rest !== text) {
+        report('the build secret in', false);
+        replaced.set(entry, rest);
+      }
       if (values.some((value) => rest.includes(value))) report('the value of a build secret in', true);
     }
   }
   return { context: folder.context, entries: folder.entries.filter((entry) => !withheld.has(entry)), replaced };
-}
-
-function neededBy(dockerfile: string): (entry: string) => boolean {
-  const copies = dockerfile.replaceAll(/\\\r?\n/g, ' ').match(/^\s*(COPY|ADD)\s.*/gim) ?? [];
-  const copied = new Set(copies.flatMap((line) => line.split(/[\s/"*]/)));
-  const hasMounts = /--mount=\S*type=(secret|ssh)/.test(dockerfile);
-  return (entry) => !hasMounts || copied.has(path.basename(entry));
 }
 
 function withoutVariables(text: string, names: readonly string[]): string {

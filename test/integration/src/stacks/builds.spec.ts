@@ -61,14 +61,14 @@ RUN --mount=type=ssh,id=git,required=true /app/ld-* --library-path /app /app/ssh
   expect(await stack('deploy --build', 1)).toContain('the secret "token" cannot be read');
 });
 
-it('warns of a secret that the classic builder can copy', async () => {
+it('keeps a secret from the classic builder', async () => {
   const stack = project('classic', {
     'compose.yaml':
       'services: { web: { build: { secrets: [a], network: bridge } } }\nsecrets: { a: { file: ./token } }',
     token: 'invented-token',
     Dockerfile: 'FROM skep/web:1\nCOPY . /app',
   });
-  expect(await stack('plan --build', 1)).toMatch(/classic builder[^]*token can be copied into the image/);
+  expect(await stack('plan --build', 1)).toMatch(/classic builder[^]*token is left out of the context/);
 });
 
 it("builds on an image and on another service's build", async () => {
@@ -123,6 +123,25 @@ it('runs its own build although another stack has built under the same name, unt
     expect(await must('exec', service, 'cat', '/owner')).toContain('live');
   await must('service', 'update', '--image', 'app', 'live_web');
   expect(await must('exec', 'live_web', 'cat', '/owner')).toContain('staging');
+});
+
+it('gives each service the build of its own settings, although they share an image name', async () => {
+  const release = (target) =>
+    project('stages', {
+      'compose.yaml': `
+services:
+  web: { image: staged, build: { target: ${target} }, ${QUICK} }
+  cron: { image: staged, build: { target: tools }, ${QUICK} }
+  queue: { image: staged, ${QUICK} }`,
+      Dockerfile: ['site', 'tools'].map((one) => `FROM skep/web:1 AS ${one}\nRUN echo ${one} >/stage\n`).join(''),
+    });
+  await release('site')('deploy --build');
+  expect(await release('site')('deploy')).toContain('3 unchanged');
+  expect(await must('exec', 'stages_web', 'cat', '/stage')).toContain('site');
+  expect(await release('other')('plan', 1)).toContain('Deploy with --build');
+  expect(await release('other')('deploy', 1)).toMatch(/stages_web: .*present "build" settings/);
+  const alone = project('stages', { 'compose.yaml': 'services: { cron: { image: staged, build: . } }' });
+  expect(await alone('deploy', 1)).toMatch(/stages_cron: .*present "build" settings/);
 });
 
 it('stops nothing for an image of another platform, or for a successor without an image', async () => {

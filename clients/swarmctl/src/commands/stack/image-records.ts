@@ -1,5 +1,6 @@
 import type { ImageName } from '@skep/contracts';
 import { buildTagOf, imageNameFor, isForeignName } from '@skep/objects';
+import { isSettingsName } from '../../build/build-settings.ts';
 import { failedWith } from '../../cli/cli-error.ts';
 import type { Connection } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
@@ -19,7 +20,7 @@ export async function recordOf({ images }: Connection, name: string): Promise<Im
   }
 }
 
-interface ImageRecords {
+export interface ImageRecords {
   /** The record of the name itself, which another stack may have set last. */
   readonly latest: ImageName | undefined;
   /** The image that the name means to this stack. Empty if there is none. */
@@ -34,4 +35,13 @@ export async function stackRecordsOf(connection: Connection, stack: string, imag
   const imageId = isForeignName(latest, stack) ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
   const pinned = imageId === '' ? undefined : await recordOf(connection, pinnedName(image, imageId));
   return { latest, imageId, pinned: pinned?.imageId === imageId ? pinned : undefined };
+}
+
+/** Whether the image is the stack's last build with some settings. */
+export async function isBuildOf({ images }: Connection, stack: string, imageId: string): Promise<boolean> {
+  const { names } = await images.listImageNames({ names: [] }, READ);
+  return names.some(
+    ({ id, owners }) =>
+      isSettingsName(id) && owners?.images.some((one) => one.stack === stack && one.imageId === imageId),
+  );
 }

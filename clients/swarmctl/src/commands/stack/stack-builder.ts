@@ -31,8 +31,9 @@ export class StackBuilder {
     this.api = RemoteEngine.ofCluster(connection).forStack(stack);
   }
 
-  async buildOrKeep(build: StackBuild, options: BuildOptions): Promise<StackImage> {
-    const [nodeId, last] = await Promise.all([this.findId('/build/node'), this.findLastBuild(build.image)]);
+  /** `lastName` is that of the build which may be kept. */
+  async buildOrKeep(build: StackBuild, lastName: string, options: BuildOptions): Promise<StackImage> {
+    const [nodeId, last] = await Promise.all([this.findId('/build/node'), this.findLastBuild(lastName)]);
     const imageIdOf = async (name: string): Promise<string | undefined> =>
       (await recordOf(this.connection, name))?.imageId ?? (await this.findImage(name));
     const isKept =

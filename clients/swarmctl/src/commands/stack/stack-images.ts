@@ -2,12 +2,13 @@ import type { StackBuild } from '@skep/compose';
 import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
 import { mapInBatches } from '@skep/deploy/control';
 import { describeSharedName, isForeignName } from '@skep/objects';
+import { settingsNameOf } from '../../build/build-settings.ts';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
-import { pinnedName, stackRecordsOf } from './image-records.ts';
+import { type ImageRecords, isBuildOf, pinnedName, stackRecordsOf } from './image-records.ts';
 import type { StackInput } from './stack-input.ts';
 
 export interface BuiltImages {
@@ -19,7 +20,7 @@ export interface BuiltImages {
 /** Builds every image, even after one has failed. For a plan the images get no names, so no later deploy finds them. */
 export async function buildImages(
   connection: Connection,
-  { stack, builds, defined, envFiles }: StackInput,
+  { stack, builds, defined, envFiles, folders }: StackInput,
   terminal: Terminal,
   { isQuiet, isPlan }: { readonly isQuiet: boolean; readonly isPlan: boolean },
 ): Promise<BuiltImages> {
@@ -39,13 +40,15 @@ export async function buildImages(
     const print = (line: string): void => void (isQuiet || printLine(terminal.err, `${build.service} | ${line}`));
     images.set(build.service, build.image);
     try {
-      const names = isPlan ? [] : [build.image, ...build.tags];
+      const settingsName = settingsNameOf(build, stack, folders.project);
+      const names = isPlan ? [] : [build.image, ...build.tags, settingsName];
       const resolved = withServiceImages(
         ignoredPlatforms.has(build.service) ? { ...build, platforms: [] } : build,
         built,
       );
-      if (build.pull && !resolved.pull) warnOnce("build.pull is ignored, because no registry has a service's build.");
-      const image = await builder.buildOrKeep(resolved, {
+      if (build.pull && !resolved.pull)
+        warnOnce("build.pull is ignored, because no registry has a service's build. Remove it.");
+      const image = await builder.buildOrKeep(resolved, settingsName, {
         names,
         builds,
         envFiles,
@@ -86,18 +89,26 @@ function withServiceImages(build: StackBuild, built: ReadonlyMap<string, string>
 /** The stack's earlier builds, so that a deploy without --build restarts nothing. Missing ones are problems. */
 export async function findBuiltImages(
   connection: Connection,
-  { stack, builds }: StackInput,
+  input: StackInput,
   terminal: Terminal,
 ): Promise<BuiltImages> {
+  const { stack, builds, folders } = input;
   const images = new Map<string, string>();
   const problems = await mapInBatches(builds, async (build): Promise<readonly Problem[]> => {
-    const { latest, imageId, pinned } = await stackRecordsOf(connection, stack, build.image);
+    const named = await stackRecordsOf(connection, stack, build.image);
+    const { latest, imageId, pinned } = named;
     const isForeign = isForeignName(latest, stack);
     if (pinned !== undefined) {
       if (imageId !== latest?.imageId)
         warn(terminal, `service ${build.service}: ${describeSharedName(build.image, build.service)}`);
-      images.set(build.service, pinnedName(build.image, imageId));
-      return [];
+      const chosen = await chooseBuild(connection, input, build, named);
+      // A plan shows the build that is yet to be made as a change of image.
+      images.set(
+        build.service,
+        chosen ? pinnedName(build.image, chosen) : settingsNameOf(build, stack, folders.project),
+      );
+      const problem = `the image ${build.image} has not been built with the service's present "build" settings`;
+      return chosen ? [] : [{ kind: 'refused', message: `service ${build.service}: ${problem}. Deploy with --build.` }];
     }
     const defaultName = `${stack}-${build.service.slice(stack.length + 1)}`;
     if (build.image.toLowerCase() !== defaultName.toLowerCase()) return [];
@@ -108,6 +119,24 @@ export async function findBuiltImages(
     return [{ kind: 'refused', message: `service ${build.service}: ${problem}. Deploy with --build, or set "image".` }];
   });
   return { images, problems: problems.flat() };
+}
+
+/**
+ * The ID of the stack's last build with these settings, if any. The image that the name means stands in for it if that
+ * came from elsewhere, as by "docker tag" or from another stack, and no different build of the file has the name.
+ */
+async function chooseBuild(
+  connection: Connection,
+  { stack, builds, folders }: StackInput,
+  build: StackBuild,
+  named: ImageRecords,
+): Promise<string | undefined> {
+  const nameOf = (one: StackBuild): string => settingsNameOf(one, stack, folders.project);
+  const own = (await stackRecordsOf(connection, stack, nameOf(build))).pinned?.imageId;
+  const isSetByHand = !named.latest?.owners?.stacks.length;
+  if (own !== undefined && !isSetByHand) return own;
+  const isShared = builds.some((other) => other.image === build.image && nameOf(other) !== nameOf(build));
+  return isShared || (await isBuildOf(connection, stack, named.imageId)) ? own : named.imageId;
 }
 
 async function isOnAnyNode(connection: Connection, image: string): Promise<boolean> {
