@@ -32,6 +32,7 @@ export async function findMissingVolumes(
       refused(`volume ${name}: is external, but no node has it. Create it with "docker volume create".`),
     );
   }
-  for (const name of missing) warn(`external volume ${name} was not found, but not every node could be asked.`);
+  for (const name of missing)
+    warn(`external volume ${name} was not found, but not every node could be asked. See "swarmctl node ls".`);
   return [];
 }

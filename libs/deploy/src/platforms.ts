@@ -39,7 +39,8 @@ function whyIgnored(
   const others = eligible.filter(
     ({ description }) => canonicalArchitecture(description?.platform.architecture ?? '') !== architecture,
   );
-  if (others.length === eligible.length) return `no node that it may use is ${architecture}`;
+  if (others.length === eligible.length)
+    return `no node that it may use is ${architecture}. Add one, or remove the key`;
   if (current === undefined) return undefined;
   if (isJob(spec.mode) && spec.schedule === undefined) {
     return others.length === 0 ? '' : 'a new constraint would run the job again. To apply it, remove the job first';
@@ -49,7 +50,10 @@ function whyIgnored(
     .filter(({ serviceId, nodeId }) => serviceId === current.id && nodeId !== '')
     .sort((a, b) => positionOfTask(b) - positionOfTask(a));
   const home = hasData ? others.find(({ id }) => id === last?.nodeId) : undefined;
-  return home && `its data is on node ${home.description?.hostname}, which is not ${architecture}`;
+  return (
+    home &&
+    `its data is on node ${home.description?.hostname}, which is not ${architecture}. Move it, or remove the key`
+  );
 }
 
 /** A constraint replaces no running task that meets it. */

@@ -121,7 +121,7 @@ async function endUnchanged(lease: DeployLease, { revision, onStep }: DeployOpti
   await lease.end('unchanged');
   const warn = (message: string): void => onStep({ kind: 'warning', message });
   if (revision.rollbackOnFailure && lease.fallbackNumber !== undefined) {
-    warn('This deploy changes nothing, so it will not start a rollback.');
+    warn('This deploy changes nothing, so it will not start a rollback. To go back, run "swarmctl stack rollback".');
   }
   if (revision.origin?.message !== undefined) {
     warn('The message is not recorded, because a deploy that changes nothing is no revision.');

@@ -34,7 +34,8 @@ export async function readImageCredentials(
   if (credentials !== undefined || flags.withRegistryAuth !== true) return credentials;
   printLine(
     terminal.err,
-    `No credentials were found for ${registryOf(image)}, so nodes will pull ${image} anonymously.`,
+    `No credentials were found for ${registryOf(image)}, so nodes will pull ${image} anonymously. ` +
+      'If it is private, run "docker login".',
   );
   return undefined;
 }
@@ -85,7 +86,8 @@ export function resolveSpecImage(
     const effect = before?.spec.task.container.image.startsWith(`${tagged}@`)
       ? 'The service keeps its digest.'
       : 'A node that already has this tag will not pull it again.';
-    printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect}`);
+    const remedy = 'For a private image, pass --with-registry-auth. To skip the lookup, pass --no-resolve-image.';
+    printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect} ${remedy}`);
     return undefined;
   };
   return pinImage(spec, before, {

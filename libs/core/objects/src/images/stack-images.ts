@@ -51,6 +51,7 @@ export function isUntrustedName(record: ImageName | undefined, spec?: ServiceSpe
 export function describeSharedName(name: string, service: string): string {
   return (
     `Another stack has since used the image name ${name}, and this stack keeps its own image. ` +
+    'To keep them apart, give each its own name. ' +
     `A user of both can promote the other with "swarmctl service update --image ${name} ${service}".`
   );
 }

@@ -1,21 +1,16 @@
 import type { Mount, Route, Service, Task } from '@skep/contracts';
-import {
-  hasHostPorts,
-  isLocalVolume,
-  resolveReplicas,
-  resolveUpdateConfig,
-  routesOf,
-  writesAlone,
-} from '@skep/objects';
+import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { stoppedMigrationWarning } from '../dependencies/migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
 import { isUp, ServiceContext } from '../task-condition.ts';
 
+const ROOM_REMEDY = 'To avoid that, make room for a second task on some node, and use the order start-first.';
+
 /**
- * Warns if writing `after` stops a running migration, or all tasks behind its routes at once. `view` is from before the
- * write.
+ * Warns if writing `after` stops a running migration, or all tasks behind its routes at once although the user can
+ * avoid that. `view` is from before the write.
  */
 export function downtimeWarning(view: StoreView, after: Service): string | undefined {
   const before = view.get('service', after.id);
@@ -35,11 +30,13 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   // Slots without a running task take their turn first.
   const slotCount = resolveReplicas(after.spec.mode) ?? count;
   if (atOnce < slotCount) return undefined;
-  const obstacle = overlapObstacle(view, after, running);
-  if (order === 'start-first' && obstacle === undefined) return undefined;
+  const overlaps = canOverlap(view, after, running);
+  if (order === 'start-first' && overlaps) return undefined;
+  if (slotCount <= 1 && mustRunAlone(after)) return undefined;
 
   const tasks = count === 1 ? 'its only task' : `all ${count} tasks`;
-  const remedy = slotCount > 1 ? setting(kind, 'parallelism', '1') : remedyForOne(kind, obstacle ?? overlapRisk(after));
+  const forOne = overlaps ? setting(kind, 'order', 'start-first') : ROOM_REMEDY;
+  const remedy = slotCount > 1 ? setting(kind, 'parallelism', '1') : forOne;
   const down = [...places].join(', ');
   return `This ${kind} stops ${tasks} first, so ${down} will be down until a new one is ready. ${remedy}`;
 }
@@ -49,29 +46,20 @@ function servedRoutesOf({ spec }: Service): readonly Route[] {
   return routesOf(spec).filter(({ redirectTo }) => redirectTo === undefined);
 }
 
-/** Why the updater would stop the old tasks first, whatever the order. */
-function overlapObstacle(view: StoreView, service: Service, running: readonly Task[]): string | undefined {
+/** Whether the updater could start a new task beside an old one. */
+function canOverlap(view: StoreView, service: Service, running: readonly Task[]): boolean {
   // OverlapRoom reads no time and creates no task, so the context gets placeholders for both.
   const room = new OverlapRoom(new ServiceContext(view, service, 0, () => ''));
-  const canOverlap = (task: Task): boolean =>
-    room.canOverlap({ slot: { nodeId: task.slot === 0 ? task.nodeId : '' }, outdated: [task] });
-  if (running.some(canOverlap)) return undefined;
-  if (writesAlone(service)) return overlapRisk(service);
-  return hasHostPorts(service.spec) ? 'both tasks would need the same host port' : 'no node can run a second task';
+  return running.some((task) =>
+    room.canOverlap({ slot: { nodeId: task.slot === 0 ? task.nodeId : '' }, outdated: [task] }),
+  );
 }
 
-/** Why two tasks at once may do harm. */
-function overlapRisk({ spec: { task } }: Service): string | undefined {
+/** Two tasks at once would need the same port, or may do harm. Then a gap is part of every update. */
+function mustRunAlone({ spec }: Service): boolean {
   const isWritten = (mount: Mount): boolean =>
     !mount.readOnly && (isLocalVolume(mount) || mount.type === 'bind' || mount.type === 'cluster');
-  const written = task.container.mounts.find(isWritten);
-  if (written !== undefined) return `two tasks would write to ${written.target}`;
-  return task.fenceAfterMs === undefined ? undefined : 'a fenced service must not run twice';
-}
-
-function remedyForOne(kind: string, objection: string | undefined): string {
-  if (objection === undefined) return setting(kind, 'order', 'start-first');
-  return `Starting the new task first is no remedy, because ${objection}.`;
+  return hasHostPorts(spec) || spec.task.fenceAfterMs !== undefined || spec.task.container.mounts.some(isWritten);
 }
 
 function setting(kind: string, key: string, value: string): string {

@@ -335,9 +335,12 @@ describe('an update of a routed service', () => {
     ['scaling down to one', replicas(3), replicas(1), /order: start-first/],
     ['no limit on parallelism', replicas(3, { parallelism: 0 }), {}, /all 3 tasks.*parallelism: 1/],
     ['a parallelism of all replicas', replicas(2, { parallelism: 2 }), {}, /all 2 tasks.*parallelism: 1/],
-    ['a writable volume', volume(false), {}, /no remedy.*write to \/data/],
-    ['a host port', { ...ports(81, 'host'), ...START_FIRST }, {}, /no remedy.*host port/],
-    ['no room', { ...placed({ maxReplicasPerNode: 1, constraints: ['node.id==n1'] }), ...START_FIRST }, {}, /no node/],
+    [
+      'no room',
+      { ...placed({ maxReplicasPerNode: 1, constraints: ['node.id==n1'] }), ...START_FIRST },
+      {},
+      /make room/,
+    ],
   ])('warns of downtime with %s', async (_, given, change, warning) => {
     expect(await warningOf(given, change)).toMatch(warning);
   });
@@ -345,6 +348,8 @@ describe('an update of a routed service', () => {
   it.each([
     ['start-first', {}, START_FIRST],
     ['two replicas', replicas(2)],
+    ['a writable volume, which has no remedy', volume(false)],
+    ['a host port, which has no remedy', { ...ports(81, 'host'), ...START_FIRST }],
     ['a canary', replicas(2, { parallelism: 0, canary: 1 })],
     ['a change that keeps the task', {}, { task, labels: { a: 'b' } }],
     ['a constraint that its node meets', {}, placed({ constraints: ['node.id==n1'] })],

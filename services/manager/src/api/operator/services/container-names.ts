@@ -17,7 +17,7 @@ export function containerNameWarnings(view: StoreView, spec: ServiceSpec): reado
   const rival = (owner ?? findHolder(view, spec))?.spec.annotations.name;
   if (rival === undefined) {
     return hasForeignPrefix(view, spec)
-      ? [`Its container_name "${name}" has another stack's prefix, so only its own stack can use it.`]
+      ? [`Its container_name "${name}" has another stack's prefix, so only its own stack can use it. Rename it.`]
       : [];
   }
   const where = owner === undefined ? 'For other stacks' : 'On their shared network';
