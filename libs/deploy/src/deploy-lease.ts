@@ -9,6 +9,7 @@ import type {
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
+import { toRevisionVariables, type VariableUse } from './variables.ts';
 
 /** A lease lasts 30 s. */
 const RENEWAL_PERIOD_MS = 5_000;
@@ -25,6 +26,8 @@ export interface RevisionOptions {
   readonly token: string;
   /** The resolved Compose file, if there is one. The content of secrets is removed from it here. */
   readonly file?: object;
+  /** Those that went into that file. */
+  readonly variables?: readonly VariableUse[];
   readonly origin?: RevisionOrigin | undefined;
   /** The digests of the deploy's standing warnings. Called once everything is written. */
   readonly warningDigests?: () => readonly string[];
@@ -86,10 +89,11 @@ export class DeployLease {
   }
 
   private async advance(step: DeployStep, error = '', written?: WrittenServices): Promise<StackRevision | undefined> {
-    const { stacks, token, onRevision, onLastingFailure, warningDigests } = this.options;
+    const { stacks, token, onRevision, onLastingFailure, warningDigests, variables } = this.options;
     const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
     const applied = written && { written, warnings: { items: warningDigests?.() ?? [] } };
-    const request = { stack: this.stack, token, step, file, error, ...applied };
+    const names = variables && step !== 'renew' && { variables: toRevisionVariables(variables) };
+    const request = { stack: this.stack, token, step, file, error, ...applied, ...names };
     const { newest, stillFails } = await stacks.advanceDeploy(request, READ);
     if (newest === undefined || step === 'renew') return newest;
     if (stillFails === true) onLastingFailure?.(newest);

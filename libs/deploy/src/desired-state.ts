@@ -19,6 +19,8 @@ export interface DesiredService {
 export interface DesiredFile {
   readonly kind: FileKind;
   readonly spec: SecretSpec;
+  /** The file of a secret, if it does not exist. The spec then has no content, and a stack keeps its version. */
+  readonly missingFile?: string;
 }
 
 /** The objects that a set of files defines. */

@@ -41,7 +41,7 @@ export function versionOf({ spec }: Named): string | undefined {
 
 type Matches = ReadonlyMap<DesiredFile, FileObject | undefined>;
 
-/** For each secret and config, the stored version that has its content. */
+/** For each secret and config, the stored version that has its content. Without content, that is the running one. */
 export async function findMatches(
   control: Control,
   stack: string,
@@ -51,10 +51,21 @@ export async function findMatches(
   const families = { secret: familiesOf(stack, inventory.secret), config: familiesOf(stack, inventory.config) };
   const matches = await mapInBatches(
     files,
-    (file) => findByContent(control, file, families[file.kind].get(keyOf(file)) ?? []),
+    async (file) => {
+      const versions = families[file.kind].get(keyOf(file)) ?? [];
+      if (file.missingFile === undefined) return findByContent(control, file, versions);
+      return runningVersion(stack, versions, inventory);
+    },
     ({ spec }) => spec.data.length,
   );
   return new Map(files.map((file, at) => [file, matches[at]]));
+}
+
+/** After a rollback, that is not the newest. */
+function runningVersion(stack: string, versions: readonly FileObject[], inventory: Inventory): FileObject | undefined {
+  const services = [...inventory.services.values()].filter((one) => stackOf(one) === stack && !one.retiring);
+  const used = new Set(services.flatMap(({ spec }) => serviceFilesOf(spec).map(({ id }) => id)));
+  return versions.find(({ id }) => used.has(id)) ?? versions.find((one) => stackOf(one) === stack);
 }
 
 /** For each secret and config, chooses its match, or else names a new version. */
@@ -84,7 +95,8 @@ export function chooseVersions(
       supersede(versions.filter((version) => version !== match));
       const isPlain = name.toLowerCase() === keyOf(file);
       if (!isPlain) names[kind].set(keyOf(file), name);
-      files.push(isPlain ? file : asVersion(file, name));
+      // The kept version of a secret without a file is not written.
+      if (file.missingFile === undefined || match === undefined) files.push(isPlain ? file : asVersion(file, name));
     }
     // A secret that the file no longer defines keeps its newest version until the stack is removed.
     for (const versions of families.values()) supersede(versions.slice(1));

@@ -30,6 +30,8 @@ export interface StackRequest {
   readonly prepare?: (() => Promise<void>) | undefined;
   /** Problems that the caller has found, to be reported with the others. */
   readonly problems?: readonly Problem[];
+  /** Hears of each secret that keeps its version because its file is missing. */
+  readonly onNotice?: (text: string) => void;
 }
 
 export interface CheckedStack extends VersionedState {
@@ -64,6 +66,12 @@ export async function checkStack(
     findMatches(control, stack, desired.files, inventory),
   ]);
   problems.push(...resolved.flatMap((one) => one.problems));
+  for (const [file, kept] of matches) {
+    if (file.missingFile === undefined) continue;
+    const missing = `secret ${nameOf(file)}: the file ${file.missingFile} is missing`;
+    if (kept !== undefined) request.onNotice?.(`${missing}, so the stack keeps ${nameOf(kept)}.`);
+    else problems.push({ kind: 'invalid', message: `${missing}, and the stack has no version of it. Add the file.` });
+  }
   const services = resolved
     .flatMap((one) => one.services)
     .map((one) => ({ ...one, spec: withPinForReplicas(one.spec) }));

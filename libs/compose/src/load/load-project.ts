@@ -12,6 +12,7 @@ import { applyProfiles } from './profiles.ts';
 import { ProjectFiles, type ReadBytes, type Scope } from './project-files.ts';
 import { rebaseProject } from './rebase-paths.ts';
 import { checkKeys, toReference } from './references.ts';
+import type { UsedVariables } from './used-variables.ts';
 
 export interface LoadOptions {
   readonly environment: Environment;
@@ -37,6 +38,7 @@ export interface Project {
   readonly directory: string;
   readonly warnings: readonly Finding[];
   readonly notes: readonly string[];
+  readonly variables: UsedVariables;
 }
 
 /** Decodes, parses and interpolates the files, resolves `include` and `extends`, merges, and applies profiles. */
@@ -52,8 +54,10 @@ export function loadProject(sources: readonly SourceBytes[], options: LoadOption
     const profiles = options.profiles?.length ? options.profiles : (environment['COMPOSE_PROFILES'] ?? '').split(',');
     const active = profiles.map((profile) => profile.trim());
     const root = applyProfiles(merged, active, files.notes);
-    const warnings = [...files.warnings.values()];
-    return { root, environment, directory: path.resolve(directory), warnings, notes: [...new Set(files.notes)] };
+    const { variables } = files;
+    variables.addRemaining(root);
+    const [warnings, notes] = [[...files.warnings.values()], [...new Set(files.notes)]];
+    return { root, environment, directory: path.resolve(directory), warnings, notes, variables };
   });
 }
 

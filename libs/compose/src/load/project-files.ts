@@ -10,6 +10,7 @@ import { extentOf, mapChildren } from '../source/tree.ts';
 import { Interpolator, lookupIn } from '../source/variables.ts';
 import type { Environment } from '../values/container-value.ts';
 import { withoutRepeats } from './unique-items.ts';
+import { UsedVariables } from './used-variables.ts';
 
 /** Reads the file at an absolute path, or throws. The error of a file that does not exist has the code `ENOENT`. */
 export type ReadBytes = (path: string) => Uint8Array;
@@ -41,6 +42,7 @@ export class ProjectFiles {
   readonly notes: string[] = [];
   /** Keyed so that a variable, or a file that is read twice, warns once. */
   readonly warnings = new Map<string, Finding>();
+  readonly variables = new UsedVariables();
   private readonly readBytes: ReadBytes;
 
   constructor(readBytes: ReadBytes) {
@@ -63,6 +65,7 @@ export class ProjectFiles {
       reader.read(decodeText(file), file.name);
     }
     for (const [name, warning] of reader.interpolator.warnings) this.warn(warning, name);
+    this.variables.add(reader.uses);
     const outer = Object.entries(environment).filter(([, value]) => value !== undefined);
     this.budget.spend('values', outer.length, place);
     return Object.fromEntries([...reader.variables, ...outer]);
@@ -79,6 +82,7 @@ export class ProjectFiles {
     });
     if (problems.length > 0) throw new Refusal(problems);
     for (const [name, warning] of interpolator.warnings) this.warn(warning, name);
+    this.variables.addDocuments(documents, interpolator.uses);
     return documents.map((root) => withoutRepeats(root, (warning) => this.warn(warning)));
   }
 

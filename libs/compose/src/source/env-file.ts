@@ -2,7 +2,7 @@ import { decodeText } from './decode.ts';
 import { Budget } from './limits.ts';
 import { orRefused, type Refused, refuse } from './refusal.ts';
 import type { Finding, Place } from './source-node.ts';
-import { Interpolator, type Lookup } from './variables.ts';
+import { Interpolator, type Lookup, passedThrough, type VariableUse } from './variables.ts';
 
 export interface EnvFileOptions {
   /** `raw` takes everything after `=` literally, as `docker run --env-file` does. */
@@ -16,6 +16,7 @@ export interface EnvFile {
   readonly variables: ReadonlyMap<string, string>;
   /** Variables that are not set, and lines that `docker stack deploy` reads differently. */
   readonly warnings: readonly Finding[];
+  readonly uses: readonly VariableUse[];
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -34,7 +35,8 @@ export function parseEnvFile(bytes: Uint8Array, name: string, { format, lookup }
   return orRefused(() => {
     const reader = new EnvFileReader(lookup, new Budget());
     reader.read(decodeText({ name, bytes }), name, format);
-    return { variables: reader.variables, warnings: [...reader.interpolator.warnings.values(), ...reader.differences] };
+    const { variables, uses, interpolator, differences } = reader;
+    return { variables, uses, warnings: [...interpolator.warnings.values(), ...differences] };
   });
 }
 
@@ -42,6 +44,7 @@ export function parseEnvFile(bytes: Uint8Array, name: string, { format, lookup }
 export class EnvFileReader {
   readonly variables = new Map<string, string>();
   readonly differences: Finding[] = [];
+  readonly uses: VariableUse[] = [];
   readonly interpolator: Interpolator;
   private readonly lookup: Lookup;
   private readonly budget: Budget;
@@ -72,7 +75,8 @@ export class EnvFileReader {
     if (name === '' || /\s/.test(name)) {
       refuse(place, `the variable name ${name === '' ? 'is missing' : 'contains a space'}. Expected NAME=VALUE.`);
     }
-    this.set(name, this.take(/=/y) === '' ? this.lookup(name) : this.take(/[^\n]*/y));
+    if (this.take(/=/y) === '') this.passThrough(name, place);
+    else this.variables.set(name, this.take(/[^\n]*/y));
   }
 
   private readStatement(place: Place): void {
@@ -87,11 +91,12 @@ export class EnvFileReader {
       refuse(place, `the variable name ${what}. Expected NAME=VALUE.`);
     }
     if (separator === '') {
-      this.set(name, this.lookup(name));
+      this.passThrough(name, place);
       return;
     }
     const value = next === '"' || next === "'" ? this.readQuoted(next, place) : this.readUnquoted(place);
-    this.set(name, value);
+    this.variables.set(name, value);
+    for (const use of this.interpolator.uses.splice(0)) this.uses.push({ ...use, text: `${name}=${use.text}` });
     if (this.text.slice(start, this.offset) === `${name}=${value}`) return;
     const text =
       `${name} is read as Compose reads it. "docker stack deploy" takes the line literally, with any quotes, ` +
@@ -118,7 +123,9 @@ export class EnvFileReader {
     return this.interpolator.expand(unescaped, place);
   }
 
-  private set(name: string, value: string | undefined): void {
+  private passThrough(name: string, place: Place): void {
+    const value = this.lookup(name);
+    this.uses.push(passedThrough(name, value, place));
     if (value !== undefined) this.variables.set(name, value);
   }
 

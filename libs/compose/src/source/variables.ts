@@ -13,10 +13,31 @@ export function lookupIn(environment: Readonly<Record<string, string | undefined
 /** `$$`, `$NAME`, or the start of `${NAME}` or `${NAME:-word}` and its like. Any other dollar sign is text. */
 const REFERENCE = /\$(?:\$|([a-z_]\w*)|\{(?:([a-z_]\w*)(\}|:?[-+?]))?)/gi;
 
+/** A place that asks for a variable. */
+export interface VariableUse {
+  readonly name: string;
+  /** `empty` also stands for an unset variable in `${NAME:-}`, which says that it may be missing. */
+  readonly state: 'value' | 'empty' | 'unset';
+  readonly place: Place;
+  /** The whole text that has the reference, as written. If it is assigned to a name, it starts with `NAME=`. */
+  readonly text: string;
+}
+
+/** A name without a value, which passes on the variable of that name. */
+export function passedThrough(name: string, given: string | undefined, place: Place): VariableUse {
+  return { name, state: stateOf(given), place, text: `${name}=\${${name}}` };
+}
+
+function stateOf(given: string | undefined): VariableUse['state'] {
+  if (given === undefined) return 'unset';
+  return given === '' ? 'empty' : 'value';
+}
+
 /** Expands variables as Compose does. */
 export class Interpolator {
   /** One for each variable that is not set and has no default. */
   readonly warnings = new Map<string, Finding>();
+  readonly uses: VariableUse[] = [];
   private readonly lookup: Lookup;
   private readonly budget: Budget;
 
@@ -26,7 +47,7 @@ export class Interpolator {
   }
 
   /** Throws a Refusal for invalid syntax or a missing required variable. */
-  expand(text: string, place: Place, depth = 0): string {
+  expand(text: string, place: Place, depth = 0, written = text): string {
     if (!text.includes('$')) return text;
     checkDepth(depth, place);
     const references = new RegExp(REFERENCE);
@@ -41,7 +62,12 @@ export class Interpolator {
         const given = /^[^\s}]{0,40}\}?/.exec(text.slice(found.index))?.[0] ?? whole;
         refuse(place, `invalid variable "${given}". Expected \${NAME}, \${NAME:-default}, or $$ for a dollar sign.`);
       }
-      const word = (): string => this.expand(text.slice(start, end - 1), place, depth + 1);
+      const word = (): string => this.expand(text.slice(start, end - 1), place, depth + 1, written);
+      if (name !== undefined) {
+        const mayBeMissing = operator.endsWith('-') && end === start + 1;
+        const state = stateOf(this.lookup(name) ?? (mayBeMissing ? '' : undefined));
+        this.uses.push({ name, state, place, text: written });
+      }
       result += name === undefined ? '$' : this.substitute(name, operator, word, place);
       references.lastIndex = end;
     }
@@ -65,7 +91,7 @@ export class Interpolator {
     if (!this.warnings.has(name)) {
       this.warnings.set(name, {
         place,
-        text: `variable ${name} is not set, so an empty string is used.`,
+        text: `variable ${name} is not set, so an empty string is used. Set it, or write \${${name}:-}.`,
         isFromEnvironment: true,
       });
     }

@@ -68,7 +68,7 @@ function toEnvironment(service: ComposeService, inputs: StackInputs, report: Rep
   const own = toEntries(service.environment, ['environment'], report);
   return Object.fromEntries([
     ...inputs.readVariables('env_file', service.env_file, new Map(own), report),
-    ...own.map(([name, text]) => [name, text ?? inputs.variable(name) ?? null] as const),
+    ...own.map(([name, text]) => [name, text ?? inputs.passThrough(name, ['environment'], report) ?? null] as const),
   ]);
 }
 

@@ -52,7 +52,7 @@ export function normaliseBuild(given: string | BuildDocument, inputs: StackInput
     path ? `${id}=${inputs.resolve(path)}` : id,
   );
   const values = toEntries(args, ['build', 'args'], report).flatMap(([name, text]) => {
-    const value = text ?? inputs.variable(name);
+    const value = text ?? inputs.passThrough(name, ['build', 'args'], report);
     return value === undefined ? [] : [[name, value] as const];
   });
   return {

@@ -5,11 +5,12 @@ import type { DesiredFile } from '../file-document.ts';
 import { findingLines, formatPlace, standingTexts } from '../file-problems.ts';
 import { toProjectName } from '../load/find-project.ts';
 import { type LoadOptions, loadProject } from '../load/load-project.ts';
+import type { UsedVariable } from '../load/used-variables.ts';
 import { findLabelMisses } from '../near-misses.ts';
 import type { SourceBytes } from '../source/decode.ts';
 import { shapeCheck } from '../schema-check.ts';
 import type { DesiredService, ReadServices } from '../service-files.ts';
-import type { MappingNode, SourceNode } from '../source/source-node.ts';
+import type { Finding, MappingNode, SourceNode } from '../source/source-node.ts';
 import { isNull, mappingNode } from '../source/tree.ts';
 import { normaliseService } from './normalise-service.ts';
 import { type InspectPath, SentFiles } from './sent-files.ts';
@@ -57,6 +58,7 @@ export type ReadStack =
       readonly standing: ReadonlyMap<string, string>;
       /** Information that needs no action, such as which `.env` file was read. */
       readonly notes: readonly string[];
+      readonly variables: readonly (Omit<UsedVariable, 'place'> & { readonly place: string })[];
     })
   | Extract<ReadServices, { kind: 'problems' }>;
 
@@ -84,9 +86,20 @@ export function readStackFile(files: readonly SourceBytes[], options: StackOptio
   const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes), sent);
   const objects = reading.read(options.sentMounts);
   const { problems, warnings } = reading.findings;
-  if (problems.length > 0) return { kind: 'problems', lines: findingLines(problems) };
+  const used = project.variables.all;
+  if (problems.length > 0) return { kind: 'problems', lines: findingLines(withUnsetVariables(problems, used)) };
+  const variables = used.map((one) => ({ ...one, place: formatPlace(one.place) }));
   const all = [...project.warnings, ...warnings];
-  return { ...objects, warnings: findingLines(all), standing: standingTexts(all), notes: project.notes };
+  return { ...objects, warnings: findingLines(all), standing: standingTexts(all), notes: project.notes, variables };
+}
+
+/** A value is often invalid only because a variable in it is not set. */
+function withUnsetVariables(problems: readonly Finding[], used: readonly UsedVariable[]): readonly Finding[] {
+  const unset = new Map(used.flatMap((one) => (one.state === 'unset' && !one.isFile ? [[one.place, one.name]] : [])));
+  return problems.map(({ place, text }) => ({
+    place,
+    text: unset.has(place) ? `${text} The variable ${unset.get(place)} is not set.` : text,
+  }));
 }
 
 class StackReading {

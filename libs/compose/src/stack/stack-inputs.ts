@@ -3,10 +3,11 @@ import path from 'node:path';
 import type { DocumentPath } from '../document-path.ts';
 import type { Project } from '../load/load-project.ts';
 import { codeOf, type ReadBytes, refuseUnreadable } from '../load/project-files.ts';
+import type { UsedVariables } from '../load/used-variables.ts';
 import { decodeText } from '../source/decode.ts';
 import { parseEnvFile } from '../source/env-file.ts';
 import { orRefused, type Refused } from '../source/refusal.ts';
-import { type Lookup, lookupIn } from '../source/variables.ts';
+import { type Lookup, lookupIn, passedThrough } from '../source/variables.ts';
 import type { Environment } from '../values/container-value.ts';
 import { type ComposeService, toList } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
@@ -17,12 +18,21 @@ export class StackInputs {
   readonly variable: Lookup;
   private readonly directory: string;
   private readonly readBytes: ReadBytes;
+  private readonly used: UsedVariables;
 
-  constructor({ environment, directory }: Project, readBytes: ReadBytes) {
+  constructor({ environment, directory, variables }: Project, readBytes: ReadBytes) {
     this.environment = environment;
     this.variable = lookupIn(environment);
     this.directory = directory;
     this.readBytes = readBytes;
+    this.used = variables;
+  }
+
+  /** The value for a name that has none under `at`. */
+  passThrough(name: string, at: DocumentPath, report: Report): string | undefined {
+    const given = this.variable(name);
+    this.used.add([passedThrough(name, given, report.place([...at, name], 'key'))], settingOf(report, at[0]));
+    return given;
   }
 
   /** The absolute form of a path, in which `~` is the user's home directory. */
@@ -47,11 +57,21 @@ export class StackInputs {
   ): ReadonlyMap<string, string> {
     const variables = new Map<string, string>();
     const lookup: Lookup = (name) => this.variable(name) ?? own.get(name) ?? variables.get(name);
+    const setting = settingOf(report, key === 'env_file' ? 'environment' : 'labels');
     toList(given).forEach((item, index) => {
       const file = typeof item === 'string' ? { path: item } : item;
       const name = this.resolve(file.path);
       const bytes = this.read(name, file.required ?? true, [key, index], report);
       const parsed = bytes && accepted(parseEnvFile(bytes, name, { format: file.format, lookup }), report);
+      this.used.add(parsed?.uses ?? [], setting);
+      if (key === 'env_file' && file.required === false) {
+        const filled = [...(parsed?.variables.values() ?? [])].some(Boolean) ? 'value' : 'empty';
+        this.used.all.push({
+          name: `./${path.relative(this.directory, name).replaceAll(path.sep, '/')}`,
+          state: bytes === undefined ? 'unset' : filled,
+          ...{ place: report.place([key, index]), text: '', path: setting, isFile: true },
+        });
+      }
       for (const warning of parsed?.warnings ?? []) report.findings.warnings.push(warning);
       for (const [variable, text] of parsed?.variables ?? []) variables.set(variable, text);
     });
@@ -69,6 +89,10 @@ export class StackInputs {
       );
     }
   }
+}
+
+function settingOf({ base }: Report, key: DocumentPath[number] = ''): readonly string[] {
+  return [...base, key].map(String);
 }
 
 function accepted<T extends object>(result: T | Refused, report: Report): T | undefined {

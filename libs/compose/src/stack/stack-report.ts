@@ -13,7 +13,8 @@ export interface Findings {
 export class Report {
   readonly findings: Findings;
   private readonly root: SourceNode;
-  private readonly base: DocumentPath;
+  /** The path of the definition. */
+  readonly base: DocumentPath;
   /** Each leads from a path in a rewritten definition to the path before that rewrite. */
   private readonly moves: ((path: DocumentPath) => DocumentPath)[] = [];
 

@@ -19398,6 +19398,24 @@ export const descriptor = {
         "healthyBefore": {
          "type": "HealthyServices",
          "id": 22
+        },
+        "variables": {
+         "type": "RevisionVariables",
+         "id": 1600
+        }
+       }
+      },
+      "RevisionVariables": {
+       "fields": {
+        "withValue": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "withoutValue": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -19721,6 +19739,10 @@ export const descriptor = {
         "warnings": {
          "type": "WarningDigests",
          "id": 7
+        },
+        "variables": {
+         "type": "RevisionVariables",
+         "id": 1600
         }
        }
       },

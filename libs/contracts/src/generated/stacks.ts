@@ -99,6 +99,14 @@ export interface StackRevision {
   readonly failedPaths?: FailedPaths;
   /** For a deploy that found only some services healthy, those. Its automatic rollback takes them no further back. */
   readonly healthyBefore?: HealthyServices;
+  /** Those of its deploy, or of a later one that changed nothing. A rollback has those of the revision that it restores. */
+  readonly variables?: RevisionVariables;
+}
+
+/** The names of the variables that a Compose file has used, and the paths of its optional env files. No values. */
+export interface RevisionVariables {
+  readonly withValue: readonly string[];
+  readonly withoutValue: readonly string[];
 }
 
 export interface HealthyServices {
@@ -225,6 +233,8 @@ export interface AdvanceDeployRequest {
   readonly written?: WrittenServices;
   /** With APPLIED. The first 500 are kept. */
   readonly warnings?: WarningDigests;
+  /** With APPLIED, FAILED or UNCHANGED. The first 16 KiB of names are kept. */
+  readonly variables?: RevisionVariables;
 }
 
 export interface AdvanceDeployResponse {

@@ -772,6 +772,7 @@ export type {
   RevisionCause,
   RevisionOrigin,
   RevisionState,
+  RevisionVariables,
   RollBackStackRequest,
   RollBackStackResponse,
   Scaling,

@@ -72,7 +72,7 @@ describe('the dashboard', () => {
     await page.keyboard.press('Tab');
     await page.getByLabel('Files that').and(page.locator(':focus')).waitFor();
     await button('Show plan').click();
-    await see('needs the file key.txt');
+    await see('the file key.txt is missing');
     await page
       .getByLabel('Files that')
       .setInputFiles({ name: 'key.txt', mimeType: 'text/plain', buffer: Buffer.from('open sesame') });

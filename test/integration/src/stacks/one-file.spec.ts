@@ -182,7 +182,8 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     ['stack plan --build', 1],
     ['stats', 0],
   ])('gives "%s" a true exit code when nothing reads its output', async (command, code) => {
-    expect((await shell(`{ $S ${command} 2>&1; echo $? >&2; } | true`, 'boss')).stderr).toBe(`${code}\n`);
+    const line = `{ RELEASE=three $S ${command} 2>&1; echo $? >&2; } | true`;
+    expect((await shell(line, 'boss')).stderr).toBe(`${code}\n`);
   });
 
   it('passes on large streams, and fails when its output cannot be written', async () => {

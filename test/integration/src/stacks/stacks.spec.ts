@@ -99,6 +99,23 @@ configs: { page: { file: ./page } }
     expect(await content()).toBe('key1 page1');
   });
 
+  it('keeps what another checkout lacks', async () => {
+    write({ 'shop.yml': compose('replicas: 2, labels: { token: "${TOKEN:-changeme}" }'), '.env': 'TOKEN=invented' });
+    rmSync(path.join(directory, 'key'));
+    write({ page: 'page1' });
+    expect(await stack('deploy', 'shop')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('keeps shop_key.'),
+    });
+    expect(await content()).toBe('key1 page1');
+    rmSync(path.join(directory, '.env'));
+    for (const verb of ['plan', 'deploy']) {
+      const { code, stderr } = await stack(verb, 'shop');
+      expect([code, stderr]).toEqual([verb === 'plan' ? 2 : 1, expect.stringContaining('variable TOKEN is not set')]);
+      expect(stderr).not.toContain('invented');
+    }
+  });
+
   it('is gone when "stack rm" returns', async () => {
     await must('stack', 'rm', 'shop');
     const [containers] = await once(get({ socketPath: dockerApi(), path: '/containers/json?all=1' }), 'response');
@@ -122,7 +139,7 @@ secrets: { key: { file: ./absent } }
     const { code, stderr } = await stack('deploy', 'bad', '--build');
     expect(code).toBe(2);
     expect(stderr).toMatch(
-      /Cannot read[^]*volume data: is external[^]*bad_a: the build failed[^]*network edge[^]*4 problems/,
+      /volume data: is external[^]*bad_a: the build failed[^]*network edge[^]*absent is missing[^]*4 problems/,
     );
     expect(await must('network', 'ls')).not.toContain('bad');
   });

@@ -122,6 +122,7 @@ async function deploy(
       stacks: connection.stacks,
       token: randomUUID(),
       file: request.file,
+      variables: input.variables,
       origin,
       warningDigests: () => [...warnings.digests],
       rollbackOnFailure: flags.rollbackOnFailure === true,

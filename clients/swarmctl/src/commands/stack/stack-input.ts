@@ -22,7 +22,7 @@ export interface ComposeFlags extends ProjectFlags {
 
 /** What a stack's Compose files define. */
 export interface StackInput
-  extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config' | 'hostMounts' | 'folders'> {
+  extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config' | 'hostMounts' | 'folders' | 'variables'> {
   readonly stack: string;
   readonly defined: DefinedState;
   /** Those of --env-file. */
@@ -85,8 +85,8 @@ export async function readStack(
     for (const note of [...project.notes, ...notes].filter(isNews)) printLine(terminal.err, note);
     for (const line of warnings.filter(isNews)) onWarning(line, standing?.get(line));
     const defined = await toDesiredState(read, verb);
-    const { builds, config, hostMounts, folders } = read as Extract<ReadStack, { kind: 'services' }>;
-    return { stack, builds, config, hostMounts, folders, defined, envFiles, onWarning, withConfigs };
+    const { builds, config, hostMounts, folders, variables } = read as Extract<ReadStack, { kind: 'services' }>;
+    return { stack, builds, config, hostMounts, folders, variables, defined, envFiles, onWarning, withConfigs };
   };
   return withConfigs([]);
 }

@@ -1,6 +1,6 @@
-import { DeployError, findMissingVolumes, type StackRequest } from '@skep/deploy';
+import { DeployError, findLostVariables, findMissingVolumes, type Problem, type StackRequest } from '@skep/deploy';
 import { isBuildName, withImageId } from '@skep/objects';
-import type { Terminal } from '../../cli/terminal.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import type { ImageFlags } from '../../registry/image-flags.ts';
@@ -23,14 +23,19 @@ export async function toStackRequest(
   flags: RequestFlags,
   terminal: Terminal,
 ): Promise<StackRequest & Pick<MountedStack, 'findLateConflicts'> & { readonly file: StackInput['config'] }> {
+  const refuse = (problems: readonly Problem[]): void => {
+    if (problems.length > 0) rethrowProblems(flags.isPlan ? 'plan' : 'deploy')(new DeployError(problems));
+  };
+  // First, because a build would give its name to an image that lacks the value.
+  refuse(await findLostVariables(connection.control, connection.stacks, { ...given, file: given.config }));
   const { input, ...mounted }: MountedStack =
     given.hostMounts.length > 0 || flags.overwrite
       ? await (await import('./stack-mounts.ts')).planMounts(connection, given, flags, terminal)
       : { input: given, problems: [] };
   // The specs are incomplete, and a build would only delay the answer.
-  if (mounted.problems.length > 0) rethrowProblems(flags.isPlan ? 'plan' : 'deploy')(new DeployError(mounted.problems));
+  refuse(mounted.problems);
   const { stack, defined } = input;
-  const { files, problems } = await readFiles(defined.files, terminal);
+  const { files, problems } = await readFiles(defined.files, terminal, { mayLackSecrets: true });
   const missingVolumes = await findMissingVolumes(connection.volumePins, defined.services, (one) =>
     warn(terminal, one),
   );
@@ -49,6 +54,7 @@ export async function toStackRequest(
     prepare: mounted.prepare,
     findLateConflicts: mounted.findLateConflicts,
     desired: { ...defined, files },
+    onNotice: (text) => printLine(terminal.err, text),
     prune: flags.prune === true,
     problems: [...problems, ...missingVolumes, ...(needsImages ? built.problems : [])],
     resolveImage: async (service, current) => {

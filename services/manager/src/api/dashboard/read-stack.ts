@@ -28,7 +28,7 @@ export function readPastedStack(request: StackFileRequest): ReadStack {
 function readStack(
   { stack, text, attachments, prune }: StackFileRequest,
   warnings: string[],
-): Pick<ReadStack, 'stack' | 'file'> {
+): Pick<ReadStack, 'stack' | 'file' | 'variables'> {
   const contentOf = (file: string): string | undefined =>
     attachments.find(({ name }) => name === path.basename(file))?.content;
   let parsedBytes = 0;
@@ -58,7 +58,7 @@ function readStack(
     const limit = formatBytes(EXPANDED_BYTES_MAX);
     throw invalid([`The stack's definitions, secrets and configs exceed ${limit}. Use "swarmctl stack deploy".`]);
   };
-  for (const part of [...read.services, ...read.networks, ...read.volumes]) measured(part);
+  for (const part of [...read.services, ...read.networks, ...read.volumes, ...read.variables]) measured(part);
   const files = read.files.map((desired) => measured(withContent(desired, contentOf)));
   const sources = read.services.flatMap(({ spec }) => spec.task.container.mounts.map(({ source }) => source));
   const problems = [
@@ -76,7 +76,7 @@ function readStack(
   if (problems.length > 0) throw invalid(problems);
   const desired = { networks: read.networks, volumes: read.volumes, files, services: order.ordered };
   const isSmall = JSON.stringify(read.config).length <= EXPANDED_BYTES_MAX;
-  return { stack: { stack, prune, desired }, ...(isSmall && { file: read.config }) };
+  return { stack: { stack, prune, desired }, variables: read.variables, ...(isSmall && { file: read.config }) };
 }
 
 function withContent(
@@ -87,7 +87,9 @@ function withContent(
   const spec = { annotations, data: data ?? '', ...(templateDriver === undefined ? {} : { templateDriver }) };
   const subject = `The ${kind} "${annotations.name}"`;
   if (data === undefined && 'path' in content) {
-    return { kind, spec, problem: `${subject} needs the file ${path.basename(content.path)}. Attach it.` };
+    const file = path.basename(content.path);
+    if (kind === 'secret') return { kind, spec, missingFile: file, problem: undefined };
+    return { kind, spec, problem: `${subject} needs the file ${file}. Attach it.` };
   }
   const found = kind === 'secret' ? validateSecretSpec(spec) : validateConfigSpec(spec);
   return { kind, spec, problem: found.length === 0 ? undefined : `${subject} is invalid: ${describeProblems(found)}` };

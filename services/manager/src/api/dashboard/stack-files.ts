@@ -4,11 +4,13 @@ import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import {
   DeployError,
   deployStack,
+  findLostVariables,
   findMissingVolumes,
   type ImageResolver,
   planStack,
   type StackRequest,
   type Stacks,
+  type VariableUse,
 } from '@skep/deploy';
 import { type Control, pinImage, READ, RegistryLookups } from '@skep/deploy/control';
 import { isBuildName } from '@skep/objects';
@@ -24,6 +26,7 @@ const DEPLOY_TIMEOUT_MS = 2 * 60_000;
 const threads = new StackReaders();
 
 type StackCall = PageCall<StackOutcome>;
+type Source = { readonly file: object; readonly variables: readonly VariableUse[] };
 type Readers = Pick<StackReaders, 'read'>;
 
 export const plan: PageHandler<'planStack'> = (request, call) =>
@@ -32,10 +35,10 @@ export const plan: PageHandler<'planStack'> = (request, call) =>
   }));
 
 export const deploy = (request: StackFileRequest, call: StackCall, readers: Readers = threads): Promise<void> =>
-  withStack(request, call, readers, async (control, stack, warnings, file) => {
+  withStack(request, call, readers, async (control, stack, warnings, source) => {
     await deployStack(control, stack, {
       revision: {
-        ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), file, rollbackOnFailure: false },
+        ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), ...source, rollbackOnFailure: false },
         timeoutMs: DEPLOY_TIMEOUT_MS,
         sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
         onBusy: ({ user }, migration) => {
@@ -55,13 +58,23 @@ async function withStack(
   request: StackFileRequest,
   call: StackCall,
   readers: Readers,
-  use: (control: Control, stack: StackRequest, warnings: string[], file: object) => Promise<Pick<StackOutcome, 'plan'>>,
+  use: (
+    control: Control,
+    stack: StackRequest,
+    warnings: string[],
+    source: Source,
+  ) => Promise<Pick<StackOutcome, 'plan'>>,
 ): Promise<void> {
   // An empty plan is refused, and audited, for a role that may not deploy.
   const caller = await call.api.Users.getCaller({}, call.context);
   if (caller.role === 'viewer') await call.api.Control.planChanges({ changes: [] }, call.context);
   checkRequest(request);
-  const { stack, file = {}, ...read } = await readers.read(request, caller.name, call.clock, call.context.signal);
+  const {
+    stack,
+    file = {},
+    variables = [],
+    ...read
+  } = await readers.read(request, caller.name, call.clock, call.context.signal);
   if (stack === undefined) return call.send(read);
   const warnings = [...read.warnings];
   try {
@@ -69,8 +82,11 @@ async function withStack(
     const missing = await findMissingVolumes(clientOf(call, 'VolumePins'), stack.desired.services, (one) =>
       warnings.push(one),
     );
-    const problems = [...(stack.problems ?? []), ...missing];
-    const outcome = await use(clientOf(call, 'Control'), { ...stack, resolveImage, problems }, warnings, file);
+    const control = clientOf<Control>(call, 'Control');
+    const lost = await findLostVariables(control, clientOf(call, 'Stacks'), { stack: stack.stack, file, variables });
+    const problems = [...(stack.problems ?? []), ...lost, ...missing];
+    const onNotice = (text: string): void => void warnings.push(text);
+    const outcome = await use(control, { ...stack, resolveImage, problems, onNotice }, warnings, { file, variables });
     await call.send({ problems: [], warnings, ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { Permits } from '@skep/adapter-system';
 import { raise } from '@skep/base';
 import type { StackFileRequest } from '@skep/dashboard-model';
-import type { StackRequest } from '@skep/deploy';
+import type { StackRequest, VariableUse } from '@skep/deploy';
 import { type Clock, RpcError } from '@skep/ports';
 
 /** Stands for the directory of a file that was pasted. */
@@ -22,6 +22,7 @@ export interface ReadStack {
   readonly stack?: StackRequest;
   /** The resolved Compose file, for the stack's history. */
   readonly file?: object;
+  readonly variables?: readonly VariableUse[];
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }

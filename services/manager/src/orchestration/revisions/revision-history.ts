@@ -3,11 +3,12 @@ import type {
   Release,
   ReleasedService,
   RevisionOrigin,
+  RevisionVariables,
   Service,
   StackRevision,
   WrittenServices,
 } from '@skep/contracts';
-import { EMPTY_META, isJob, isPreStartStep, stackOfSpec } from '@skep/objects';
+import { deepEqual, EMPTY_META, isJob, isPreStartStep, stackOfSpec } from '@skep/objects';
 import { hasCompleted, isOneShot, type Timeline, toReleasedService, wallTimeline } from '@skep/orchestration';
 import { type Change, isUpgraded, type StoreAction, type StoreView, versionOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
@@ -29,6 +30,8 @@ const RELEASED_SERVICES_MAX = 2_000;
 const ERROR_LENGTH_MAX = 2_000;
 /** Further warnings are shown by every deploy. */
 const WARNINGS_MAX = 500;
+/** Of all names together. A client judges further variables by the values in the revision's file. */
+const VARIABLES_LENGTH_MAX = 16 * 1024;
 const WARNING_DIGEST = /^[\da-f]{16}$/;
 
 /** Whether a deploy or rollback is writing the services of this one's stack. */
@@ -103,6 +106,15 @@ export class RevisionHistory {
   recordWarnings(digests: readonly string[]): void {
     const items = digests.filter((digest) => WARNING_DIGEST.test(digest)).slice(0, WARNINGS_MAX);
     if (items.length > 0) this.change(() => ({ warnings: { items } }));
+  }
+
+  recordVariables(given: RevisionVariables | undefined): void {
+    if (given === undefined || !isUpgraded(this.view.cluster())) return;
+    let length = 0;
+    const fits = (name: string): boolean => (length += name.length + 1) <= VARIABLES_LENGTH_MAX;
+    const variables = { withValue: given.withValue.filter(fits), withoutValue: given.withoutValue.filter(fits) };
+    const known = this.newest?.variables ?? { withValue: [], withoutValue: [] };
+    if (!deepEqual(variables, known)) this.change(() => ({ variables }));
   }
 
   supersede(error: string): void {

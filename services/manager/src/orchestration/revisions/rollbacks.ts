@@ -29,6 +29,7 @@ export function beginRollback(
   const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs, ...found };
   const origin = normaliseOrigin({ ...given, commit: target.origin?.commit });
   history.add({ cause: 'rollback', user, restoredNumber: target.number, watch }, origin);
+  history.recordVariables(target.variables);
 }
 
 /** Starts the rollback in the same change, if the deploy asked for one, so that no other deploy comes between. */

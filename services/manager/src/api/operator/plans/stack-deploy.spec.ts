@@ -1,4 +1,4 @@
-import { deployStack, planStack, removeStack } from '@skep/deploy';
+import { deployStack, planStack, removeStacks } from '@skep/deploy';
 import { type Control, READ } from '@skep/deploy/control';
 import { emptyNetworkSpec, emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aTask } from '@skep/objects/testing';
@@ -100,7 +100,49 @@ describe.each(['secret', 'config'] as const)('the versions of a %s', (kind) => {
   });
 });
 
+describe('a secret whose file is missing', () => {
+  const withoutFile = (notices = []) => {
+    const { desired } = shop('');
+    const files = desired.files.map((file) => ({ ...file, missingFile: '/key' }));
+    return { stack: 'shop', desired: { ...desired, files }, onNotice: (text) => notices.push(text) };
+  };
+
+  it.each([
+    [['one', 'two'], 'shop_key.v2'],
+    [['one', 'two', 'one'], 'shop_key'],
+  ])('keeps the version that runs after %j', async (contents, name) => {
+    const { control, deploy, store } = cluster();
+    for (const content of contents) await deploy(shop(content));
+    const [notices, { versionIndex }] = [[], store.view];
+    expect(await planStack(control, withoutFile())).toMatchObject({ services: [{ fields: [] }], secrets: [] });
+    expect(await deploy(withoutFile(notices))).toEqual(['shop_web unchanged']);
+    expect(notices).toEqual([`secret shop_key: the file /key is missing, so the stack keeps ${name}.`]);
+    expect(writesSince(store, versionIndex)).toEqual([]);
+  });
+
+  it('is an error if the stack has no version', async () => {
+    await expect(cluster().deploy(withoutFile())).rejects.toThrow(/^secret shop_key: .* no version of it[^\n]*$/);
+  });
+});
+
 describe('a stack', () => {
+  it.each([
+    ['edge', 'shop'],
+    ['shop', 'edge'],
+  ])('is removed with one that uses its network, as %s %s', async (...stacks) => {
+    const { control, deploy, names } = cluster();
+    const annotations = { name: 'front', labels: { [STACK_LABEL]: 'edge' } };
+    await control.createNetwork({ spec: { ...emptyNetworkSpec('front'), annotations } }, READ);
+    const services = [service('shop_web', { networks: ['front'] })];
+    await deploy({ stack: 'shop', desired: { networks: [], volumes: [], files: [], services } });
+    let nowMs = 0;
+    const options = { clock: { monotonicMs: () => nowMs, sleep: async (ms) => void (nowMs += ms) }, onStep() {} };
+    await expect(removeStacks(control, [...stacks, 'typo'], options)).rejects.toThrow('nothing was removed');
+    await removeStacks(control, stacks, options);
+    expect(names('network')).not.toContain('front');
+    expect(names('service')).toEqual([]);
+  });
+
   it('is planned without a write, and without the content of secrets', async () => {
     const { control, deploy, store } = cluster();
     await deploy(shop('one'));
@@ -154,7 +196,9 @@ describe('a stack', () => {
     store.seed({ action: 'create', kind: 'task', object: task });
     let nowMs = 0;
     const clock = { monotonicMs: () => nowMs, sleep: async (ms: number) => void (nowMs += ms) };
-    await expect(removeStack(control, 'shop', { clock, onStep: () => undefined })).rejects.toThrow(`task ${task.id}`);
+    await expect(removeStacks(control, ['shop'], { clock, onStep: () => undefined })).rejects.toThrow(
+      `task ${task.id}`,
+    );
     expect(names('secret')).toEqual([]);
   });
 
@@ -165,7 +209,7 @@ describe('a stack', () => {
     const clock = { monotonicMs: () => nowMs, sleep: async (ms: number) => void (nowMs += ms) };
     const stacks = { listRevisions: async () => ({ revisions: [{ state: 'applying' }] }) };
     const steps = [];
-    const removal = removeStack(control, 'shop', {
+    const removal = removeStacks(control, ['shop'], {
       clock,
       stacks,
       onStep: (step) => steps.push([nowMs, step.message]),

@@ -245,7 +245,7 @@ function refuseForeignServices(view: StoreView, { stack, written }: AdvanceDeplo
 
 function advance(
   history: RevisionHistory,
-  { stack, token, step, file, error, written, warnings }: AdvanceDeployRequest,
+  { stack, token, step, file, error, written, warnings, variables }: AdvanceDeployRequest,
   nowMs: number,
 ): void {
   const { newest } = history;
@@ -256,8 +256,14 @@ function advance(
   const isApplying = newest.state === 'applying';
   if (step === 'superseded') return history.supersede(error);
   // A deploy that was refused has an error, and changes nothing.
-  if (isApplying && (step === 'applied' || (step === 'unchanged' && error === ''))) resumeFailedUpdates(history);
-  if (step === 'unchanged' && isApplying) return history.dropNewest();
+  const isAccepted = isApplying && (step === 'applied' || (step === 'unchanged' && error === ''));
+  if (isAccepted) resumeFailedUpdates(history);
+  if (step === 'unchanged' && isApplying) {
+    history.dropNewest();
+    // A value may have moved from the file into a variable.
+    return history.recordVariables(isAccepted ? variables : undefined);
+  }
+  if (isApplying) history.recordVariables(variables);
   if (step === 'applied' && isApplying) {
     history.markApplied(file, written);
     history.recordWarnings(warnings?.items ?? []);
