@@ -12,6 +12,7 @@ import {
 import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';
 import {
   ATTEMPT_TABLE,
+  ENGINE_NAMESERVER,
   engineNetworkOf,
   GATEWAY_NETWORK,
   isConfinedMac,
@@ -27,8 +28,6 @@ import { namingOf, taskResolvConf } from './model/task-networking.ts';
 const KEY_PREFIX = 'attached-';
 /** The most attachments that a node reports. The leader rejects more. */
 const ATTACHMENTS_MAX = 1_000;
-/** The address of the engine's embedded DNS server on user-defined networks. */
-const ENGINE_NAMESERVER = '127.0.0.11';
 
 export interface AttachedContainersDependencies {
   readonly engine: ContainerEngine;

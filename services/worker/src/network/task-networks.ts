@@ -47,10 +47,11 @@ export class TaskNetworks {
     const gateway = placement.hasIpv6 ? dualGateway(this.parts.ranges) : plainGateway(this.parts.ranges);
     const own = task.spec.container.dns;
     const host = await readHostResolvConf();
-    const conf = taskResolvConf(own, nameserverFor(placement, gateway.address), host);
+    const nameserver = nameserverFor(placement, gateway.address);
+    const conf = taskResolvConf(own, nameserver, host);
     this.parts.names.addNaming(namingOf(task.id, own, host));
     const resolvConf = await this.parts.resolvConfs.write(task.id, conf);
-    return { networks: containerNetworks(task, placement, gateway.network), resolvConf };
+    return { networks: containerNetworks(task, placement, gateway.network), resolvConf, nameserver };
   }
 
   private refuse(task: Task): void {

@@ -42,7 +42,7 @@ export function toContainerCreation(task: Task, surroundings: CreationSurroundin
   const spec = withVolumes(task, volumeLocations, fillInTemplates(task, fullTaskName(task), node));
   return {
     name: fullTaskName(task),
-    spec,
+    spec: withNameserver(spec, networking.nameserver),
     files,
     ...(resources === undefined ? {} : { resources }),
     ...(logDriver === undefined ? {} : { logDriver }),
@@ -52,6 +52,15 @@ export function toContainerCreation(task: Task, surroundings: CreationSurroundin
     ...(networking.resolvConf === '' ? {} : { resolvConf: networking.resolvConf }),
     hostPorts,
   };
+}
+
+/**
+ * The engine's resolver has 127.0.0.11 until the container's table is loaded, a moment after its start. This makes it
+ * forward to the worker meanwhile, which applies the task's own DNS settings.
+ */
+function withNameserver(spec: ContainerSpec, nameserver: string | undefined): ContainerSpec {
+  // Any option replaces those of the node's resolv.conf, with whose ndots the engine would forward no single label.
+  return nameserver ? { ...spec, dns: { nameservers: [nameserver], search: [], options: ['attempts:2'] } } : spec;
 }
 
 /** An engine refuses a limit of more CPU than its node has, which no container could exceed anyway. */

@@ -168,6 +168,29 @@ describe('networks', () => {
     await upstream.kill();
   });
 
+  it("answer at 127.0.0.11 from a task's start, as its own server does, by UDP and TCP", async () => {
+    const [w1, w2] = fixture.cluster.workers as [ClusterNode, ClusterNode];
+    const create = (name, worker, ...rest) =>
+      fixture.cluster.mustSwarmctl([
+        ...['service', 'create', '--name', name, '--network', 'tools', '--constraint', `node.hostname==${worker.name}`],
+        ...['--update-monitor', '1s', '--stop-grace-period', '0s', ...rest],
+      ]);
+    const lookUp = (name, server = '') => `nslookup -type=a ${name} ${server} | grep -A1 ^Name`;
+    await create('far', w2, 'skep/web:1');
+    // The engine knows the task's host name, and would answer with the task's own address.
+    const script = `${lookUp('far', '127.0.0.11')} >/tmp/first; exec sleep 9000`;
+    await create('asker', w1, '--hostname', 'web', '--entrypoint', 'sh', 'skep/web:1', '-c', script);
+    const asker = containerOf((await fixture.running('asker', 1))[0]);
+    const inside = (command) => mustDocker(w1, 'exec', asker, 'sh', '-c', command);
+    expect(await inside('cat /tmp/first')).toBe(await inside(lookUp('far')));
+    const answer = await inside(lookUp('web'));
+    expect(await inside(lookUp('web', '127.0.0.11'))).toBe(answer);
+    const query = String.raw`\0\25\0\1\1\0\0\1\0\0\0\0\0\0\3web\0\0\1\0\1`;
+    const bytes = await inside(`{ printf '${query}'; sleep 1; } | nc 127.0.0.11 53 | tail -c 4 | od -An -tu1`);
+    expect(bytes.split(/ +/).join('.')).toBe(answer.split(' ').at(-1));
+    await fixture.cluster.mustSwarmctl(['service', 'rm', 'far', 'asker']);
+  });
+
   it('carry no larger packets than the smallest device of their nodes takes', async () => {
     const [w1, w2] = fixture.cluster.workers as [ClusterNode, ClusterNode];
     const create = ['service', 'create', '--detach', '--mode', 'global', '--name', 'mixed', 'skep/web:1'];

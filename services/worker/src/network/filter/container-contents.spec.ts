@@ -1,5 +1,6 @@
 import type { PacketFilter } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
+import { NETWORK_AGENT_DEFAULTS } from '../model/defaults.ts';
 import { ContainerContents } from './container-contents.ts';
 import { ContainerTables } from './container-tables.ts';
 import type { LocalContainer } from '../model/local-containers.ts';
@@ -48,8 +49,9 @@ describe("the contents of containers' tables", () => {
     const contents = new ContainerContents(filter);
     const [a, b, c, d] = [aContainer('a'), aContainer('b'), aContainer('c'), aContainer('d')];
     const tables = new ContainerTables();
+    const { ranges } = NETWORK_AGENT_DEFAULTS;
     const state = { version: 1, vxlanPort: 7789, meshIndex: 1, peers: [], networks: [], ports: [] };
-    for (const one of [a, b, c, d]) await contents.replace(one, tables.tablesFor(one, state), [], signal);
+    for (const one of [a, b, c, d]) await contents.replace(one, tables.tablesFor(one, state, ranges), [], signal);
     const rounds: string[][] = [];
     for (const present of [[a, b, c], [b, c], [c, d], [d, c], [c]]) {
       for (const one of present) await contents.haveDrifted(one, signal);

@@ -46,6 +46,7 @@ export class ContainerContents {
   ): Promise<'done' | 'unknown' | 'drifted'> {
     const contents = this.known.get(container);
     if (contents === undefined || contents.tables.length !== tables.length) return 'unknown';
+    if (contents.tables[0]?.redirect !== tables[0]?.redirect) return 'unknown';
     const changes = tables.flatMap((table, index) => {
       const before = contents.tables[index];
       return before === undefined || before.revision === table.revision ? [] : [table.changeFrom(before)];

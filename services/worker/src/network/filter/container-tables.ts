@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { Balancing, NetworkState } from '@skep/contracts';
+import type { ReservedRanges } from '@skep/objects';
 import type { FilterTable, FilterTableChange } from '@skep/ports';
 import { type AddressFamily, IPV4, IPV6 } from '../model/address-family.ts';
 import { VIRTUAL_ADDRESS_TABLE } from '../model/data-plane-names.ts';
 import { type LocalContainer, networksOf } from '../model/local-containers.ts';
 import { expectContents, renderVipChange, renderVipTable, type VirtualAddress } from './render-vip-table.ts';
+import { renderResolverRedirect, resolverPathOf } from './resolver-redirect.ts';
 
 /** The virtual addresses that a container knows. Containers on the same networks share them. */
 interface AddressBook {
@@ -22,18 +24,21 @@ export class VipTable implements FilterTable {
   readonly family: FilterTable['family'];
   readonly name = VIRTUAL_ADDRESS_TABLE;
   readonly revision: string;
+  /** The chains for 127.0.0.11, if any. `changeFrom` does not cover them. */
+  readonly redirect: string;
   private readonly book: AddressBook;
   private readonly asker: string;
 
-  constructor(book: AddressBook, asker: string) {
+  constructor(book: AddressBook, asker: string, redirect: string) {
     this.family = book.family.name;
     this.book = book;
     this.asker = asker;
-    this.revision = `${asker} ${book.digest}`;
+    this.redirect = redirect;
+    this.revision = `${asker} ${book.digest} ${redirect}`;
   }
 
   get body(): string {
-    return renderVipTable([...this.book.byAddress.values()], this.asker, this.book.family);
+    return renderVipTable([...this.book.byAddress.values()], this.asker, this.book.family) + this.redirect;
   }
 
   /** How nft is expected to list the parts of the table that updates touch. */
@@ -56,7 +61,7 @@ export class ContainerTables {
   private booksBefore: ReadonlyMap<string, readonly AddressBook[]> = new Map();
 
   /** A container's tables. They cover only its own networks' services, and IPv6 only if one of those has it. */
-  tablesFor(container: LocalContainer, state: NetworkState): VipTable[] {
+  tablesFor(container: LocalContainer, state: NetworkState, ranges: ReservedRanges): VipTable[] {
     if (state !== this.state) {
       this.booksBefore = this.books;
       this.books = new Map();
@@ -69,7 +74,9 @@ export class ContainerTables {
       books = booksOf(networks, this.booksBefore.get(key) ?? []);
       this.books.set(key, books);
     }
-    return books.map((book) => new VipTable(book, container.taskId));
+    const path = resolverPathOf(container, state, ranges);
+    const redirect = path === undefined ? '' : renderResolverRedirect(path);
+    return books.map((book) => new VipTable(book, container.taskId, book.family === IPV4 ? redirect : ''));
   }
 }
 

@@ -262,7 +262,7 @@ export class FilterPlane {
         this.containers.noteEnded(container);
         return;
       }
-      const tables = this.tables.tablesFor(container, pass.state);
+      const tables = this.tables.tablesFor(container, pass.state, pass.facts.ranges);
       const hasDrifted = pass.checksDrift && (await this.contents.haveDrifted(container, signal));
       const change = hasDrifted ? 'drifted' : await this.contents.change(container, tables, signal);
       if (change === 'drifted') this.onDrift('container-table');

@@ -226,3 +226,6 @@ function macOf(prefix: number, value: number): string {
   const digits = (prefix * 2 ** 32 + value).toString(16).padStart(12, '0');
   return digits.match(/../g)?.join(':') ?? '';
 }
+
+/** The address of the engine's embedded DNS server on user-defined networks. */
+export const ENGINE_NAMESERVER = '127.0.0.11';

@@ -7,6 +7,8 @@ export interface TaskNetworking {
   readonly networks: readonly ContainerNetwork[];
   /** Absolute path of the resolv.conf to mount. */
   readonly resolvConf: string;
+  /** The server that it names. Absent on the engine's predefined networks. */
+  readonly nameserver?: string;
 }
 
 /**

@@ -2,7 +2,7 @@ import type { ResolvConf } from '@skep/adapter-dns';
 import type { DnsConfig, NetworkState, NodeNetwork, Task } from '@skep/contracts';
 import { mustExist } from '@skep/base';
 import type { ContainerNetwork } from '@skep/ports';
-import { confinedMac, engineNetworkOf } from './data-plane-names.ts';
+import { confinedMac, ENGINE_NAMESERVER, engineNetworkOf } from './data-plane-names.ts';
 
 /** A task's DNS settings, which the DNS server must remember. */
 export interface TaskNaming {
@@ -17,7 +17,9 @@ export interface TaskNaming {
 
 /** The DNS settings of a task or an attached container. */
 export function namingOf(taskId: string, own: DnsConfig | undefined, host: ResolvConf): TaskNaming {
-  return { taskId, nameservers: own?.nameservers ?? [], search: searchDomainsOf(own, host) };
+  // In a container, the engine's address leads to the worker itself.
+  const nameservers = (own?.nameservers ?? []).filter((server) => server !== ENGINE_NAMESERVER);
+  return { taskId, nameservers, search: searchDomainsOf(own, host) };
 }
 
 /** What a task is still waiting for, or its networks once the state has them. */
