@@ -57,6 +57,9 @@ function denialOf(principal, after, before, facts) {
 const volume = (source, driverOptions = {}, driver = '') => ({
   mounts: [{ type: 'volume', source, target: '/data', volume: { driver, driverOptions, labels: {} } }],
 });
+const timeZone = (parts) => ({
+  mounts: [{ type: 'bind', source: '/etc/localtime', target: '/etc/localtime', readOnly: true, ...parts }],
+});
 const secrets = (source) => ({ files: { secrets: [{ source }], configs: [] } });
 const security = { noNewPrivileges: false, labelOptions: [] };
 const devices = { mappings: [], requests: [], cgroupRules: [] };
@@ -64,6 +67,11 @@ const devices = { mappings: [], requests: [], cgroupRules: [] };
 describe('what amounts to root on a node', () => {
   it.each([
     ['a bind mount', { mounts: [{ type: 'bind', source: '/var/run/docker.sock', target: '/s', readOnly: true }] }],
+    ['a writable time zone', timeZone({ readOnly: false })],
+    ['a path through the time zone', timeZone({ source: '/etc/localtime/../shadow' })],
+    ['a time zone that is created', timeZone({ createSource: true })],
+    ['a time zone that shares its mounts', timeZone({ propagation: 'rshared' })],
+    ['a pinned time zone', timeZone({ project: { stack: 'shop', pin: { volume: 'shop_zone' } } })],
     ['a volume that binds', volume('v', { type: 'none', o: 'bind', device: '/' })],
     ['a bind behind a harmless type', volume('v', { type: 'nfs', o: 'addr=a, RBIND', device: '/' })],
     ['a volume on a block device', volume('v', { type: 'ext4', device: '/dev/sda1' })],
@@ -85,6 +93,8 @@ describe('what amounts to root on a node', () => {
 
   it.each([
     ['a named volume', volume('v')],
+    ['reading /etc/localtime', timeZone()],
+    ['reading /etc/timezone', timeZone({ source: '/etc/timezone' })],
     ['an NFS volume', volume('v', { type: 'nfs', o: 'addr=192.0.2.1,rw', device: ':/export' })],
     ['dropped capabilities', { capabilityDrop: ['ALL'], security: { ...security, noNewPrivileges: true } }],
   ])('%s does not', (_what, container) => {

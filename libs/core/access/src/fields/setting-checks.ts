@@ -1,3 +1,4 @@
+import type { Mount } from '@skep/contracts';
 import { API_SOCKET_LABEL, PROJECT_PATH_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
 
 type TextMap = Readonly<Record<string, string>>;
@@ -11,6 +12,7 @@ const SAFE_LOG_OPTION =
   /^((cache-)?(max-size|max-file|compress|disabled)|(labels|env)(-regex)?|tag|mode|max-buffer-size)$/;
 /** Labels by which managers and workers recognise tasks, helper containers and copies of volumes. */
 const RESERVED_LABEL = /^com\.(docker\.swarm|skep)\./;
+const TIME_ZONE_FILES = ['/etc/localtime', '/etc/timezone'];
 
 export const VOLUME_NAME = /^[a-zA-Z0-9][\w.-]*$/;
 
@@ -49,6 +51,15 @@ export function asDriver(
     const isTextMap = typeof options === 'object' && Object.values(options).every((text) => typeof text === 'string');
     return typeof name === 'string' && isTextMap ? find(name, options as TextMap) : 'a malformed driver';
   };
+}
+
+/**
+ * Whether a bind mount only reads its node's time zone. It must not create the path, pass mounts on, or pin it, since a
+ * restore writes to a pinned path.
+ */
+export function readsTimeZone({ source, readOnly, createSource, propagation = 'rprivate', project }: Mount): boolean {
+  const isPlain = createSource !== true && propagation === 'rprivate' && project?.pin === undefined;
+  return TIME_ZONE_FILES.includes(source) && readOnly && isPlain;
 }
 
 /** `NAME:/target[:options]`, or the target of an anonymous volume alone, is no bind mount. */

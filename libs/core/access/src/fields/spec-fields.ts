@@ -7,6 +7,7 @@ import {
   findBindMount,
   findReservedLabel,
   findUnsafeLogging,
+  readsTimeZone,
   VOLUME_NAME,
   volumeOptionsReachNode,
 } from './setting-checks.ts';
@@ -143,8 +144,9 @@ const CONTAINER_FIELDS: Rows<ContainerSpec> = {
     },
   },
   mounts: {
-    root: ({ type, source, target, volume }) => {
-      if (type === 'bind') return `the bind mount of ${source}`;
+    root: (mount) => {
+      const { type, source, target, volume } = mount;
+      if (type === 'bind') return !readsTimeZone(mount) && `the bind mount of ${source}`;
       const reachesNode = volume !== undefined && volumeOptionsReachNode(volume.driver, volume.driverOptions);
       return reachesNode && `the driver options of the volume at ${target}`;
     },
