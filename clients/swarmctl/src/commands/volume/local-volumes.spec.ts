@@ -63,7 +63,7 @@ describe('local volumes', () => {
     expect((await swarmctl('volume', 'ls')).out).toMatch(/^NAME +NODE +STATE.*\n$/);
   });
 
-  it('are in the table, and reach scripts only with --local', async () => {
+  it('are in the table and in --quiet, and reach --format only with --local', async () => {
     const { out } = await swarmctl('volume', 'ls');
     expect(out).toMatch(
       /^ID +NAME.*\n.* data .*\n\nNAME +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
@@ -71,7 +71,7 @@ describe('local volumes', () => {
     expect(out).toMatch(
       /\ndb +w1 +pinned +2KiB +pg +w2 +5 seconds ago +- +never\nlost +w1 +missing +- +pg +- +never +- +never\n$/,
     );
-    expect((await swarmctl('volume', 'ls', '-q')).out).toBe(`${aVolume().id}\n`);
+    expect((await swarmctl('volume', 'ls', '-q')).out).toBe(`${aVolume().id}\ndb\nlost\n`);
     expect((await swarmctl('volume', 'ls', '--format', '{{.Name}}')).out).toBe('data\n');
     expect(JSON.parse((await swarmctl('volume', 'ls', '--format', 'json')).out)).toHaveLength(1);
     expect((await swarmctl('volume', 'ls', '--local', '-q')).out).toBe('db\nlost\n');

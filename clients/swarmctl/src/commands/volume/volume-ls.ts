@@ -37,14 +37,15 @@ const LOCAL_FILTERS = {
 } satisfies Filters<LocalVolume>;
 
 const HELP = `
-The table shows cluster volumes and local volumes. --quiet and --format list cluster volumes only, or local volumes only
-with --local. The filter node= selects the local volumes that are pinned to a node or have a copy there.`;
+The table and --quiet show cluster volumes and local volumes. The two kinds have different fields, so --format lists
+cluster volumes only, or local volumes only with --local. The filter node= selects the local volumes that are pinned to
+a node or have a copy there.`;
 
 /** `swarmctl volume ls` */
 export function addVolumeLs(parent: Command, terminal: Terminal): void {
   const command = parent.command('ls').alias('list').description('List volumes');
   addListFlags(command, FILTERS);
-  command.option('--local', 'List local volumes only, also with --quiet and --format');
+  command.option('--local', 'List local volumes only');
   addHostFlag(command);
   command.addHelpText('after', HELP);
   command.action(async (flags: ListFlags & { readonly local?: boolean }) => {
@@ -68,13 +69,13 @@ export function addVolumeLs(parent: Command, terminal: Terminal): void {
       const nameOf = nodeNamer((await listNodes(control)).nodes);
       const rows = volumes.map((volume) => volumeRow(volume, nameOf));
       const cluster = { header: VOLUME_HEADER, rows, objects: volumes, ids: volumes.map(({ id }) => id) };
-      if (flags.quiet === true || flags.format !== undefined) return printListing(terminal.out, flags, cluster);
+      if (flags.format !== undefined) return printListing(terminal.out, flags, cluster);
       const found = await connection.volumePins.listLocalVolumes(request, READ);
       const local = localListing(found.volumes);
       const [first = local, second] = [cluster, local].filter(({ ids }) => ids.length > 0);
       printListing(terminal.out, flags, first);
       if (second !== undefined) {
-        terminal.out.write('\n');
+        if (flags.quiet !== true) terminal.out.write('\n');
         printListing(terminal.out, flags, second);
       }
       warn(terminal, ...found.warnings);
