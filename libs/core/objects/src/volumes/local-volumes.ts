@@ -210,7 +210,7 @@ export function volumeRemedy(
   }[node];
   return (
     `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
-    `or start empty ("swarmctl volume release ${name}").${readOnlyAdvice(volume?.labels)}`
+    `or start empty ("swarmctl volume release ${name}").`
   );
 }
 
