@@ -109,6 +109,11 @@ export class FakeEngine implements ContainerEngine {
     this.tell('kill', this.mustFind(name), { signal });
   }
 
+  /** The kernel kills a child process for lack of memory. */
+  killChild(name: string): void {
+    this.tell('oom', this.mustFind(name));
+  }
+
   setHealth(name: string, health: ContainerInspection['health']): void {
     const container = this.mustFind(name);
     container.inspection = { ...container.inspection, health };

@@ -91,6 +91,7 @@ export class World {
   readonly files = new FakeTaskFiles();
   reporter = new Reporter();
   executor: TaskExecutor | undefined;
+  readonly killCounts = new Set<number>();
   readonly reported = new Map<string, string[]>();
   readonly pulled: number[] = [];
   /** The tasks whose end was put down to the node. */
@@ -194,6 +195,7 @@ export class World {
     await this.reporter.flush(async (updates) => {
       for (const { taskId, status } of updates) {
         if (status.pulledBytes !== undefined) this.pulled.push(status.pulledBytes);
+        if (status.memoryKills !== undefined) this.killCounts.add(status.memoryKills.count);
         if (status.causedByNode === true) this.causedByNode.add(taskId);
         const known = this.reported.get(taskId) ?? [];
         this.reported.set(taskId, known);

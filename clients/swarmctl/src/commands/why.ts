@@ -18,6 +18,7 @@ import {
   faultLines,
   faultsAffecting,
   lastFailureOf,
+  memoryKillLines,
   type ServiceExplanation,
   serviceLines,
   silentRuns,
@@ -64,7 +65,9 @@ async function whyTask(connection: Connection, reference: string, flags: WhyFlag
   const faults = faultsAffecting({ tasks: [answer.task], answers: [answer] }, nodes, terminal.now());
   const failed = answer.task.status.state === 'failed' ? answer.task : undefined;
   const log = describeLogLines(failed, await readLastLogLines(connection, failed));
-  for (const line of [...taskLines(answer.task), ...log, ...faultLines(faults)]) printLine(terminal.out, line);
+  const kills = memoryKillLines([answer.task], terminal.now());
+  for (const line of [...taskLines(answer.task), ...kills, ...log, ...faultLines(faults)])
+    printLine(terminal.out, line);
 }
 
 async function whyService(
@@ -131,6 +134,7 @@ async function explainService(
     lastFailure,
     lastFailureVersion: lastFailure && (await earlierVersionOf(connection, service, lastFailure)),
     lastLogLines: await readLastLogLines(connection, lastFailure),
+    outOfMemory: tasks.filter((task) => task.status.memoryKills !== undefined),
     warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silent])],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
@@ -151,7 +155,8 @@ async function earlierVersionOf({ control }: Connection, service: Service, task:
 const HELP = `
 The explanation reflects the current cluster state. For a task, it gives a summary, the reasons nodes were rejected, and
 the nodes in order of preference. For a service, it shows how many tasks are running, what the others are waiting for,
-the last failure with the end of its log, routes that mostly answer 5xx, and any faults on its nodes.
+the last failure with the end of its log, kills for lack of memory, routes that mostly answer 5xx, and any faults on its
+nodes.
 
 Examples:
   swarmctl why web.3

@@ -133,6 +133,13 @@ export interface VolumePin {
   readonly backupPolicy?: StoredBackupPolicy;
   /** Unset unless the repository was set after a backup of the volume. */
   readonly foundBackups?: FoundBackups;
+  /** Unset if its writers have the default host names. */
+  readonly taskHostnames?: TaskHostnames;
+}
+
+export interface TaskHostnames {
+  /** By service name and slot, such as "shop_db.1". */
+  readonly items: Readonly<Record<string, string>>;
 }
 
 /** The current copy, if there is one, and the latest ones that it has replaced. */

@@ -4604,6 +4604,11 @@ export const descriptor = {
          "oneof": [
           "createdAfterMs"
          ]
+        },
+        "_hostname": {
+         "oneof": [
+          "hostname"
+         ]
         }
        },
        "fields": {
@@ -4747,6 +4752,13 @@ export const descriptor = {
         "createdAfterMs": {
          "type": "int64",
          "id": 1102,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hostname": {
+         "type": "string",
+         "id": 1510,
          "options": {
           "proto3_optional": true
          }
@@ -7682,6 +7694,23 @@ export const descriptor = {
         "firstStart": {
          "type": "FirstStart",
          "id": 1500
+        },
+        "memoryKills": {
+         "type": "MemoryKills",
+         "id": 1510
+        }
+       }
+      },
+      "MemoryKills": {
+       "fields": {
+        "count": {
+         "type": "uint32",
+         "id": 1
+        },
+        "timesMs": {
+         "rule": "repeated",
+         "type": "int64",
+         "id": 2
         }
        }
       },
@@ -12374,6 +12403,19 @@ export const descriptor = {
         "foundBackups": {
          "type": "FoundBackups",
          "id": 20
+        },
+        "taskHostnames": {
+         "type": "TaskHostnames",
+         "id": 1510
+        }
+       }
+      },
+      "TaskHostnames": {
+       "fields": {
+        "items": {
+         "keyType": "string",
+         "type": "string",
+         "id": 1
         }
        }
       },

@@ -379,6 +379,8 @@ export interface Task {
    * clock has stepped back.
    */
   readonly createdAfterMs?: number;
+  /** Its container's host name, if it writes to a pinned volume and its spec names none. Set when it gets a node. */
+  readonly hostname?: string;
 }
 
 /** The bind sources without a pin in which a slot's previous task had data. */

@@ -132,6 +132,16 @@ export interface TaskStatus {
   readonly observations?: TaskObservations;
   /** Set if it is the first task on a new volume, and is starting or has failed, without having passed a health check. */
   readonly firstStart?: FirstStart;
+  /** Unset if none of its processes has been killed for lack of memory. */
+  readonly memoryKills?: MemoryKills;
+}
+
+/** The kernel's kills in a task's container for lack of memory, of its main process or any other. */
+export interface MemoryKills {
+  /** As the engine reports them while the worker runs. Beyond the third, the count is reported at most every 10 s. */
+  readonly count: number;
+  /** When the leader learned of the latest three, the oldest first. Set by the leader. */
+  readonly timesMs: readonly number[];
 }
 
 export interface FirstStart {

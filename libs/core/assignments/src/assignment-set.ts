@@ -23,11 +23,18 @@ export function computeAssignments(
   return view
     .tasksOnNode(nodeId)
     .filter(isHeld)
+    .map(withHostname)
     .map((task) => {
       return task.desiredState !== 'running' && withheldStops.has(task.id)
         ? { ...task, desiredState: 'running' }
         : task;
     });
+}
+
+/** A worker takes the host name from the spec, whoever has chosen it. */
+function withHostname(task: Task): Task {
+  const { hostname, spec } = task;
+  return hostname === undefined ? task : { ...task, spec: { ...spec, container: { ...spec.container, hostname } } };
 }
 
 /**

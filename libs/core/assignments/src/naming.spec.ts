@@ -20,6 +20,13 @@ describe('the names of a task', () => {
     expect(namesOfTask(assigned, node).names).toEqual(names);
   });
 
+  it('include the host name that it keeps for its volume', () => {
+    expect(namesOfTask(task({ hostname: 'db-2', status: { state: 'assigned' } }), node).names).toEqual([
+      'db.2',
+      'db-2',
+    ]);
+  });
+
   it('include the short id, and the task counts as started, before it is healthy', () => {
     const ready = task({ status: { state: 'ready', container } });
     const starting = task({ status: { state: 'starting', container } });

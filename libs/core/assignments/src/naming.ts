@@ -4,13 +4,11 @@ import {
   fullTaskName,
   maybeExpandTemplate,
   resolvePort,
+  SHORT_CONTAINER_ID_LENGTH,
   STACK_LABEL,
   taskName,
   templateContextOf,
 } from '@skep/objects';
-
-/** The engine names a container's host by this many characters of its id, unless the spec has a host name. */
-const SHORT_ID_LENGTH = 12;
 
 /** What the names of a service are made from beyond its own and its aliases; undefined when there is nothing. */
 export function namingOf(service: Service): ServiceNaming | undefined {
@@ -35,7 +33,7 @@ export function namesOfTask(task: Task, node: Node | undefined): EndpointNames {
 
 /** Empty until the container starts, so that nodes learn the id and the start in one update. */
 export function shortContainerIdOf(task: Task): string {
-  return hasStarted(task) ? (task.status.container?.containerId ?? '').slice(0, SHORT_ID_LENGTH) : '';
+  return hasStarted(task) ? (task.status.container?.containerId ?? '').slice(0, SHORT_CONTAINER_ID_LENGTH) : '';
 }
 
 /** A task stays in `starting` until its health check passes. */
@@ -43,10 +41,10 @@ export function hasStarted({ status: { state } }: Task): boolean {
   return state === 'starting' || state === 'running';
 }
 
-/** The host name that the worker gives the container; empty when the spec has none. */
+/** The host name that the worker gives the container; empty if the engine chooses it. */
 function hostnameOf(task: Task, node: Node | undefined): string {
   const { hostname } = task.spec.container;
-  if (hostname === '') return '';
+  if (hostname === '') return task.hostname ?? '';
   const description = node?.description ?? { hostname: '', platform: { os: '', architecture: '' } };
   return maybeExpandTemplate(hostname, templateContextOf(task, fullTaskName(task), description)) ?? '';
 }

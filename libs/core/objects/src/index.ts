@@ -163,7 +163,14 @@ export {
 export { withStoredSpelling } from './specs/stored-spelling.ts';
 export { isStackName, STACK_LABEL, stackOfSpec, VERSION_OF_LABEL } from './services/stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
-export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './services/task-names.ts';
+export {
+  fullTaskName,
+  isSwarmContainer,
+  NODE_ID_LABEL,
+  TASK_ID_LABEL,
+  taskName,
+  SHORT_CONTAINER_ID_LENGTH,
+} from './services/task-names.ts';
 export {
   FINISHED_AFTER_STOP,
   agentMayWrite,
@@ -190,6 +197,7 @@ export {
 export { NAME_LENGTH_MAX } from './validation/text-check.ts';
 export { watchOf } from './cluster/watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
+export { describeMemoryKills, MEMORY_KILLS_REPEATED, withKillTimes } from './services/memory-kills.ts';
 export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './networks/startup-dns.ts';
 export { reservedPorts, TAKE_PORTS_LABEL, takesPorts } from './nodes/node-ports.ts';
 export {

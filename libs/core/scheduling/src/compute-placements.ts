@@ -11,6 +11,7 @@ import {
   passesAll,
   type RefusalCode,
 } from './filters.ts';
+import { keptHostnameOf } from './local-volumes/kept-hostnames.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { volumesBoundTogether } from './local-volumes/volume-users.ts';
 import { describeVolumeWait } from './local-volumes/volume-wait.ts';
@@ -327,6 +328,7 @@ class SchedulingRun {
     const assigned: Task = {
       ...rest,
       ...(hostData && { hostData }),
+      ...keptHostnameOf(this.view, task),
       nodeId: node.id,
       status,
       ...(items === undefined ? {} : { assignedResources: { items } }),

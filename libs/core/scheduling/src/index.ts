@@ -13,6 +13,7 @@ export { pluginOn, VolumeChooser } from './volume-choice.ts';
 export { VolumeUses } from './volume-uses.ts';
 export { nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
 export { computePins } from './local-volumes/compute-pins.ts';
+export { hostnameOfSlot } from './local-volumes/kept-hostnames.ts';
 export { VolumeNeeds } from './local-volumes/volume-needs.ts';
 export { nodeRefusalOf, volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export {

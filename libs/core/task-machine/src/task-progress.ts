@@ -260,6 +260,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(status.transfer !== undefined && isTransferred(status.transfer) ? { transfer: status.transfer } : {}),
     ...(status.routePorts === undefined ? {} : { routePorts: status.routePorts }),
     ...(status.observations === undefined ? {} : { observations: status.observations }),
+    ...(status.memoryKills === undefined ? {} : { memoryKills: status.memoryKills }),
     ...(move.causedByNode === true ? { causedByNode: true } : {}),
   };
 }

@@ -409,6 +409,18 @@ describe("a task's end", () => {
   });
 });
 
+it('counts the kills of child processes, and reports a burst of them later', async () => {
+  const world = await World.create();
+  await world.assign(task('t1'));
+  for (let kill = 0; kill < 9; kill += 1) {
+    world.engine.killChild('web.1.t1');
+    await world.clock.advance(500);
+  }
+  await world.clock.advance(30_000);
+  expect([...world.killCounts]).toEqual([1, 2, 3, 9]);
+  expect(world.state('t1')).toBe('running');
+});
+
 describe('a node that cannot prepare tasks', () => {
   it('gives up those that another node could run, with the cause', async () => {
     const world = await World.create();

@@ -353,6 +353,7 @@ export class TaskExecutor implements Runnable {
       if ('containerId' in event) {
         const runner = this.runners.get(event.labels[TASK_ID_LABEL] ?? '');
         if (event.action === 'kill') runner?.noteSignal(event.labels['signal']);
+        else if (event.action === 'oom') runner?.noteMemoryKill();
         else if (event.exitCode === undefined) runner?.wake();
         else runner?.noteEnd(event.containerId, event.exitCode);
         continue;

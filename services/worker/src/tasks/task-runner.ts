@@ -12,6 +12,7 @@ import {
   canRaiseDesired,
   compareTaskStates,
   isTerminal,
+  MEMORY_KILLS_REPEATED,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
   TemplateError,
@@ -65,6 +66,8 @@ const EXIT_CODE_KILLED = 137;
 const EXIT_CODE_LOST = 255;
 /** As the engine's events name it. */
 const SIGKILL = '9';
+/** Every report is a write of the leader, and a task can have many processes killed in a second. */
+const MEMORY_KILL_NEWS_PERIOD_MS = 10_000;
 
 export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbsenceDependencies {
   readonly logger: Logger;
@@ -107,6 +110,9 @@ export class TaskRunner {
   private retryAtMs = 0;
   private readonly absence: EngineAbsence;
   private pullToldAtMs = 0;
+  /** Kills for lack of memory that the status does not count yet. */
+  private untoldKills = 0;
+  private killsToldAtMs = Number.NEGATIVE_INFINITY;
   /** The run of the container whose network this process has programmed. */
   private attachedRun = '';
   /** The last inspection in which the container ran, and its exit code if an event has reported one since. */
@@ -238,6 +244,12 @@ export class TaskRunner {
     this.gotStopSignal ||= isStopSignal(signal, this.seen);
   }
 
+  /** The kernel has killed one of the container's processes for lack of memory. */
+  noteMemoryKill(): void {
+    this.untoldKills += 1;
+    this.maybeTellKills();
+  }
+
   /** The engine has come back: a step that failed need not wait any longer. */
   retryNow(): void {
     this.retryAtMs = 0;
@@ -258,6 +270,17 @@ export class TaskRunner {
   private async recover(error: unknown, signal: AbortSignal): Promise<number> {
     await this.parts.clock.sleep(this.putOff('wait', error), signal);
     return 0;
+  }
+
+  /** What is held back here is told in a later round. */
+  private maybeTellKills(): void {
+    if (this.untoldKills === 0) return;
+    const told = this.current.memoryKills?.count ?? 0;
+    const nowMs = this.parts.clock.monotonicMs();
+    if (told >= MEMORY_KILLS_REPEATED && nowMs < this.killsToldAtMs + MEMORY_KILL_NEWS_PERIOD_MS) return;
+    this.setStatus({ ...this.current, memoryKills: { count: told + this.untoldKills, timesMs: [] } });
+    this.untoldKills = 0;
+    this.killsToldAtMs = nowMs;
   }
 
   /** Tells managers that a pull has begun, and how far it has come. */
@@ -284,6 +307,7 @@ export class TaskRunner {
 
   /** Inspects the container and takes one step. Returns the longest wait before the next round; 0 for none. */
   private async round(signal: AbortSignal): Promise<number> {
+    this.maybeTellKills();
     const remainingMs = this.retryAtMs - this.parts.clock.monotonicMs();
     if (remainingMs > 0 && !this.orderChanged) return Math.min(remainingMs, await this.lookWithoutEngine());
     this.orderChanged = false;

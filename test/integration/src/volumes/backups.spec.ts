@@ -47,7 +47,7 @@ volumes:
         { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; } &&
         { ! grep -q merged /data/rows || echo "ERROR:  invalid input"; } &&
         { ! grep -q misplaced /data/rows || mv /data/rows /tmp; }'
-      check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
+      check: [sh, -c, 'hostname | grep -qx shop-db-1 && (! grep wrong /data/rows) | cat >&2']
 `;
 
 describe('backups', needsPrograms({ rclone: RCLONE }), () => {
@@ -133,7 +133,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     const before = await taskOf('shop_web');
     const id = (await must('volume', 'backup', '--method', 'stop', 'shop_files')).trim();
     expect((await taskOf('shop_web')).id).not.toBe(before.id);
-    await inside('shop_web', 'echo two > /data/a');
+    expect(await inside('shop_web', 'hostname; echo two > /data/a')).toBe('shop-web-1\n');
     const { code, stderr } = await swarmctl('volume', 'restore', '--snapshot', id, 'shop_files');
     expect(code, stderr).toBe(0);
     const restored = await inside('shop_web', 'cd /data; cat link; stat -c %u:%g:%a . a');

@@ -42,6 +42,16 @@ describe('why SERVICE', () => {
     expect(out).toContain('Last failure: web.1 (revision 4, not the current one), ');
   });
 
+  it('counts kills for lack of memory, with the remedy', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'shop:6')).out.trim();
+    const spec = { resources: { limits: { memoryBytes: 2 ** 24, nanoCpus: 0, pids: 0 } } };
+    const status = { state: 'running', memoryKills: { count: 7, timesMs: [1] } };
+    manager.tasks.splice(0, Infinity, aTask({ serviceId, spec, status }));
+    expect((await swarmctl('why', 'web')).out).toMatch(
+      /Out of memory, last .* ago: .* 7 processes .* Raise the memory limit/,
+    );
+  });
+
   it('says what tasks wait for, what failed last, and what is wrong with their nodes', async () => {
     const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
     const node = aNode({ id: anId('sick'), description: { hostname: 'w7', faults: { items: [network] } } });

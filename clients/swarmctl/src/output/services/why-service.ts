@@ -8,7 +8,7 @@ import type {
   ServiceStatus,
   Task,
 } from '@skep/contracts';
-import { describeFailingRoutes, hostnameOf, isTerminal, sameTaskSpec } from '@skep/objects';
+import { describeFailingRoutes, describeMemoryKills, hostnameOf, isTerminal, sameTaskSpec } from '@skep/objects';
 import { hasHoldCode, hasUnknownOutcome } from '@skep/orchestration';
 import { describeLogLines } from '../../client/last-log-lines.ts';
 import { describeAge, describeSpan } from '../formatting/age.ts';
@@ -45,6 +45,8 @@ export interface ServiceExplanation extends ServiceStatus {
   readonly lastFailureVersion?: string | undefined;
   /** The end of that task's log, if it could be read. */
   readonly lastLogLines: readonly string[];
+  /** The tasks in which a process was killed for lack of memory. */
+  readonly outOfMemory?: readonly Task[];
   readonly warnings: readonly string[];
   readonly faults: readonly FaultOnNode[];
 }
@@ -119,6 +121,12 @@ export function taskLines({ nodeId, status, holdReason }: Task): readonly string
   ];
 }
 
+export function memoryKillLines(tasks: readonly Task[], nowMs: number): readonly string[] {
+  const timesMs = tasks.flatMap(({ status }) => status.memoryKills?.timesMs ?? []);
+  if (timesMs.length === 0) return [];
+  return [`Out of memory, last ${describeAge(Math.max(...timesMs), nowMs)}: ${describeMemoryKills(tasks)}`];
+}
+
 type NodeNamer = (nodeId: string) => string;
 
 /** Names the nodes that a summary only counts: those that fit, or those that refuse the task. */
@@ -178,6 +186,7 @@ export function serviceLines(answer: ServiceExplanation, nodeNameOf: NodeNamer, 
             `${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`,
         ]),
     ...describeLogLines(failed, answer.lastLogLines),
+    ...memoryKillLines(answer.outOfMemory ?? [], nowMs),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...faultLines(faults),
   ];

@@ -19,3 +19,6 @@ export function taskName({ serviceName, slot, nodeId }: Task): string {
 export function fullTaskName(task: Task): string {
   return `${taskName(task)}.${task.id}`;
 }
+
+/** The engine names a container's host by this many characters of its ID, unless it is given a host name. */
+export const SHORT_CONTAINER_ID_LENGTH = 12;

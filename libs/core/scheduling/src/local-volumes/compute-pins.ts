@@ -11,6 +11,7 @@ import {
   volumeNameOf,
 } from '@skep/objects';
 import { type Change, removalOf, type StoreView, writeOf } from '@skep/store';
+import { computeHostnameRecords } from './kept-hostnames.ts';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { claimsPin, lastUserOf } from './volume-site.ts';
 import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users.ts';
@@ -18,7 +19,7 @@ import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users
 /**
  * Brings pins in line with a service's running tasks, without disturbing them. The scheduler pins the volumes of the
  * tasks that it places. This covers tasks that were placed before an upgrade or while the service had more replicas,
- * notes that a volume now exists, and drops a pin that every user has opted out of.
+ * notes that a volume now exists, drops a pin that every user has opted out of, and records host names.
  */
 export function computePins(view: StoreView, serviceId: string): readonly Change[] {
   const service = view.get('service', serviceId);
@@ -33,11 +34,13 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
   }
   // While a service is being scaled down, it is not yet known which copy will remain in use.
   const settled = [...nodesByVolume].filter(([, nodeIds]) => nodeIds.size === 1);
-  return [
+  const changes = [
     ...settled.flatMap(([name, [nodeId = '']]) => pinInUse(view, service, name, nodeId) ?? []),
     ...pinWrittenFiles(view, service),
     ...optedOut(view, service),
   ];
+  // Two writes of one pin would conflict. The first has this decision made again.
+  return changes.length > 0 ? changes : computeHostnameRecords(view, serviceId);
 }
 
 /** Pins a file's volume to the node on which a container has changed it, even if the task has left since. */

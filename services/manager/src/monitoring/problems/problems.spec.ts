@@ -71,6 +71,33 @@ const linesOf = (...given) =>
   problemsIn(...given).map(({ severity, title, reason }) => `${severity}: ${title}: ${reason}`);
 const titlesOf = (...given) => problemsIn(...given).map(({ title }) => title);
 
+describe('kills for lack of memory', () => {
+  const killed = (state, agesMs, parts) => [
+    'task',
+    (nowMs) => {
+      const memoryKills = { count: agesMs.length, timesMs: agesMs.map((ageMs) => nowMs - ageMs) };
+      return task(1, state, { desiredState: 'shutdown', status: { state, memoryKills }, ...parts })[1];
+    },
+  ];
+  const isProblem = (...tasks) => {
+    const { store, nowMs } = world([node(), web(), ...running()]);
+    for (const [kind, make] of tasks) store.seed({ action: 'create', kind, object: make(nowMs) });
+    return computeProblems(store.view, CALM, nowMs).some(({ title }) => title === 'web keeps running out of memory');
+  };
+
+  it('are a problem from the third in an hour, over all tasks', () => {
+    expect(isProblem(killed('running', [0, 0]))).toBe(false);
+    expect(isProblem(killed('running', [0, 0]), killed('failed', [59 * MINUTE]))).toBe(true);
+    expect(isProblem(killed('running', [0, 0]), killed('failed', [61 * MINUTE]))).toBe(false);
+  });
+
+  it('end with the update that replaces their tasks', () => {
+    const former = { spec: { forceUpdate: 7 } };
+    expect(isProblem(killed('running', [0, 0, 0], former))).toBe(true);
+    expect(isProblem(killed('shutdown', [0, 0, 0], former))).toBe(false);
+  });
+});
+
 describe('a node', () => {
   const faults = (...items) => ({ description: { faults: { items } } });
   it.each([

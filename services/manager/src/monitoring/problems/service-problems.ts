@@ -1,6 +1,15 @@
 // Which states of a service are problems, and after how long.
-import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
-import { endsByItself, isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
+import type { Problem, Service, ServiceState, ServiceWait, Task, WaitCause } from '@skep/contracts';
+import {
+  describeMemoryKills,
+  endsByItself,
+  isJob,
+  isOneOff,
+  isTerminal,
+  MEMORY_KILLS_REPEATED,
+  sameTaskSpec,
+  STACK_LABEL,
+} from '@skep/objects';
 import { hasCompletedLate, isOneShot, lacksReplicas } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
@@ -11,6 +20,8 @@ export const OUTAGE_MS = 60_000;
 const START_MS = 5 * 60_000;
 /** How long an automatic rollback is reported after it has ended. */
 export const ROLLBACK_SHOWN_MS = 60 * 60_000;
+/** How long a kill for lack of memory counts towards a problem. */
+const MEMORY_KILL_COUNTS_MS = 60 * 60_000;
 
 const EXCUSED_FOR_MS: Readonly<Record<WaitCause, number>> = {
   ...{ volume: 0, placement: 0, ended: 0, restarting: 0, 'node-down': 0, 'closed-port': OUTAGE_MS },
@@ -28,6 +39,31 @@ export function serviceProblems(
 ): readonly Problem[] {
   // Its user sees how it ends, and a command that exits with 1 must alert nobody.
   if (isOneOff(service)) return [];
+  return [...progressProblems(view, service, state, nowMs), ...memoryProblems(view, service, nowMs)];
+}
+
+/** Tasks that an update has replaced do not count, so a higher limit ends the problem at once. */
+function memoryProblems(view: StoreView, { id, spec }: Service, nowMs: number): readonly Problem[] {
+  const recentKillsOf = ({ status }: Task): readonly number[] =>
+    status.memoryKills?.timesMs.filter((atMs) => nowMs - atMs < MEMORY_KILL_COUNTS_MS) ?? [];
+  const tasks = view
+    .tasksOfService(id)
+    .filter((task) => recentKillsOf(task).length > 0)
+    .filter((task) => !isTerminal(task.status.state) || sameTaskSpec(task.spec, spec.task));
+  if (tasks.flatMap(recentKillsOf).length < MEMORY_KILLS_REPEATED) return [];
+  const { name, labels } = spec.annotations;
+  return [
+    toProblem({
+      ...{ kind: 'replicas', key: 'memory', severity: 'warning', subject: 'service', subjectId: id },
+      stack: labels[STACK_LABEL] ?? '',
+      title: `${name} keeps running out of memory`,
+      reason: describeMemoryKills(tasks),
+      command: `swarmctl why ${name}`,
+    }),
+  ];
+}
+
+function progressProblems(view: StoreView, service: Service, state: ServiceState, nowMs: number): readonly Problem[] {
   const { name, labels } = service.spec.annotations;
   const update = findUpdateProblem(service, state, nowMs);
   const own = isJob(service.spec.mode)

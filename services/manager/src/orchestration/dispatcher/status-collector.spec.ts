@@ -31,6 +31,21 @@ describe('a reported status', () => {
     expect(change?.actions).toMatchObject([{ object: { status: { prepull, appliedAtMs: 40 } } }]);
   });
 
+  it.each([
+    [12, undefined, 1, { count: 1, timesMs: [NOW_MS] }],
+    [12, { count: 2, timesMs: [1, 2] }, 4, { count: 4, timesMs: [2, NOW_MS, NOW_MS] }],
+    [12, { count: 2, timesMs: [1, 2] }, 1, undefined],
+    [11, undefined, 1, undefined],
+  ])('at level %i, with the kills %j and a count of %i, stores %j', (featureLevel, memoryKills, count, stored) => {
+    const store = Store.of(1, [
+      { kind: 'cluster', object: aCluster({ featureLevel }) },
+      { kind: 'task', object: aTask({ id: 't1', nodeId: 'n1', status: { ...status('running'), memoryKills } }) },
+    ]);
+    const reported = { ...status('running'), memoryKills: { count, timesMs: [] } };
+    const [change] = computeStatusChanges(store, new Map([['t1', { nodeId: 'n1', status: reported }]]), NOW_MS);
+    expect(change?.actions[0].object.status.memoryKills).toEqual(stored);
+  });
+
   it("is stamped with the leader's time", () => {
     expect(written('assigned', status('starting'))).toEqual({ ...status('starting'), appliedAtMs: NOW_MS });
   });

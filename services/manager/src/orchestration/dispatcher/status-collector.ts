@@ -1,5 +1,5 @@
 import type { Task, TaskStatus } from '@skep/contracts';
-import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
+import { agentMayWrite, canAdvance, deepEqual, isTerminal, withKillTimes } from '@skep/objects';
 import { servedUntilOf, withLateCompletion, withoutDoubtfulCompletion } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import { type Change, isUpgraded, type StoreView, updateOf } from '@skep/store';
@@ -104,8 +104,10 @@ export function computeStatusChanges(
     const late = reported.state === 'complete' ? withLateCompletion(task) : undefined;
     if (late !== undefined) changes.push(updateOf('task', late));
     if (late ?? task.completedLate) continue;
-    const { routePorts: _, firstStart, ...known } = reported;
-    const rest = firstStart && isUpgraded(view.cluster()) ? { ...known, firstStart } : known;
+    const { routePorts: _, firstStart, memoryKills: kills, ...known } = reported;
+    const memoryKills = withKillTimes(task.status.memoryKills, kills?.count ?? 0, nowMs);
+    const newer = { ...(firstStart && { firstStart }), ...(memoryKills && { memoryKills }) };
+    const rest = isUpgraded(view.cluster()) ? { ...known, ...newer } : known;
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };
     if (!changesStatus(task, status)) continue;
@@ -137,6 +139,7 @@ function changesStatus(task: Task, status: TaskStatus): boolean {
     !deepEqual(task.status.prepull, status.prepull) ||
     !deepEqual(task.status.transfer, status.transfer) ||
     !deepEqual(task.status.observations, status.observations) ||
+    !deepEqual(task.status.memoryKills, status.memoryKills) ||
     !deepEqual(task.status.routePorts, status.routePorts)
   );
 }

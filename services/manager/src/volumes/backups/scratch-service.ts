@@ -19,6 +19,7 @@ import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/o
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { commandsOf } from './recipes/policy-commands.ts';
+import { hostnameOfCopy } from './scratch-hostname.ts';
 import { isolateMounts, removeViews, type ScratchData } from './scratch-mounts.ts';
 import { whyNotReady } from './task-commands.ts';
 import { policyOf } from './volume-policies.ts';
@@ -92,7 +93,11 @@ export async function startScratchService(run: OperationRun, original: Service, 
   const object: Service = {
     id: run.context.random.objectId(),
     meta: EMPTY_META,
-    spec: scratchSpecOf(original, run.operation, { mounts, ...unchecked }),
+    spec: scratchSpecOf(original, run.operation, {
+      mounts,
+      hostname: hostnameOfCopy(run.view, original, run.operation),
+      ...unchecked,
+    }),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials && { registryCredentials }),
