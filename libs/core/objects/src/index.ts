@@ -243,7 +243,6 @@ export {
   withPinForReplicas,
   pinningOf,
   pinSettingOf,
-  readOnlyAdvice,
   runsOneTask,
   slotFinderOf,
   VOLUME_COPY_OF_LABEL,

@@ -69,12 +69,14 @@ export function confinementWarnings({ security }: ContainerSpec, traits: EngineT
   const warnings: string[] = [];
   if (!traits.hasAppArmor && security?.appArmor?.mode === 'custom') {
     warnings.push(
-      `The AppArmor profile "${security.appArmor.profile}" has no effect: the engine does not use AppArmor.`,
+      `The AppArmor profile "${security.appArmor.profile}" has no effect: the engine does not use AppArmor. Enable it, or remove the option.`,
     );
   }
   for (const option of traits.hasSelinux ? [] : (security?.labelOptions ?? [])) {
     if (option !== 'disable')
-      warnings.push(`The option "label=${option}" has no effect: the engine does not use SELinux.`);
+      warnings.push(
+        `The option "label=${option}" has no effect: the engine does not use SELinux. Enable it, or remove the option.`,
+      );
   }
   return warnings;
 }

@@ -4,7 +4,7 @@ import { resolveReplicas, resolveReplicatedJob } from '../specs/defaults.ts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { fullTaskName } from '../services/task-names.ts';
 import { isTemplate, maybeExpandTemplate, templateContextOf } from '../services/template.ts';
-import { cleanPath, hostPathOf, PROJECT_PATH_LABEL } from '../projects/project-mounts.ts';
+import { cleanPath, hostPathOf } from '../projects/project-mounts.ts';
 
 /**
  * A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it.
@@ -212,12 +212,6 @@ export function volumeRemedy(
     `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
     `or start empty ("swarmctl volume release ${name}").`
   );
-}
-
-/** A sentence to append for a volume that stands for a path of a project. Empty for any other. */
-export function readOnlyAdvice(labels: VolumeOptions['labels'] | undefined): string {
-  const path = labels?.[PROJECT_PATH_LABEL];
-  return path === undefined ? '' : ` If its services only read ${path}, add ":ro" to the mount and deploy.`;
 }
 
 /** What a user can do about a volume that its node's engine no longer has. */
