@@ -24,8 +24,8 @@ export async function reviseWritable(
   const { set, unsent, undeleted, deleted } = computeFolderEdits({ ...facts, here, forced, tracked, ignored });
   if (unsent.length > 0) {
     plan.warnings.add(
-      `Not sent, because Git does not track it: ${named(delivery, unsent)}. To send it, run "git add", or deploy with ` +
-        `"${overwriteFlagsFor(unsent, folder)}". Otherwise add it to .gitignore.`,
+      `Not sent, because Git does not track it: ${named(delivery, unsent)}. To send it, run "git add", or ` +
+        `deploy with "${overwriteFlagsFor(unsent, folder)}". Otherwise add it to .gitignore.`,
     );
   }
   if (undeleted.length > 0) {

@@ -38,8 +38,9 @@ export async function refillFolders(
     await volumePins.releaseVolume({ name }, READ);
     warn(
       terminal,
-      `${name} has no backup, so it is filled with the project's ${pathOf(volume)} again. What containers wrote there ` +
-        `is only on node ${hostname}. If that returns, "swarmctl volume adopt ${name} ${hostname}" goes back to it.`,
+      `${name} has no backup, so it is filled with the project's ${pathOf(volume)} again. What containers wrote ` +
+        `there is only on node ${hostname}. If that returns, stop the volume's services, and run ` +
+        `"swarmctl volume adopt ${name} ${hostname}" to go back to it.`,
     );
     printLine(terminal.out, name);
   }

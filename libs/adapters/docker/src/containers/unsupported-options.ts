@@ -69,7 +69,8 @@ export function confinementWarnings({ security }: ContainerSpec, traits: EngineT
   const warnings: string[] = [];
   if (!traits.hasAppArmor && security?.appArmor?.mode === 'custom') {
     warnings.push(
-      `The AppArmor profile "${security.appArmor.profile}" has no effect: the engine does not use AppArmor. Enable it, or remove the option.`,
+      `The AppArmor profile "${security.appArmor.profile}" has no effect: the engine does not use AppArmor. ` +
+        'Enable it, or remove the option.',
     );
   }
   for (const option of traits.hasSelinux ? [] : (security?.labelOptions ?? [])) {

@@ -18,7 +18,8 @@ export function describeUnapplied({ conflicts, databases }: Unapplied, folder: s
         `${conflicts.length > NAMED_MAX ? ', which also deletes the sent files there that the project lacks' : ''}.`,
     databases.length > 0 &&
       `The database ${named(databases)} is not applied, because its volume is in use. ` +
-        `To replace the cluster's data with it, deploy with "${overwriteFlagsFor(databases.slice(0, NAMED_MAX), folder)}".`,
+        `To replace the cluster's data with it, deploy with ` +
+        `"${overwriteFlagsFor(databases.slice(0, NAMED_MAX), folder)}".`,
   ].filter((text) => text !== false);
 }
 
