@@ -50,13 +50,6 @@ describe('a writable folder', () => {
     ['adds and changes any file without Git', 'touch a', 'touch b; echo 2 >a', 'a b', /^$/],
     ['deletes nothing without Git', 'touch a b', 'rm b', 'same', /Kept in the volume.*--overwrite .\/d\/b/],
     ['deletes nothing from a copy without .git', TRACKED, 'rm -rf b ../.git', 'same', /Kept in the volume/],
-    [
-      'keeps a submodule that was not fetched',
-      'repo; touch a; git add a; git init -q m; touch m/b; git -C m add b',
-      `rm -rf m; mkdir m; git update-index --add --cacheinfo 160000,${'1'.repeat(40)},d/m`,
-      'same',
-      /Kept in the volume.*m\/b/,
-    ],
   ])('%s', async (...[, first, second, expected, text]) => {
     const deploy = aCheckout({ isWritable: true });
     await deploy(first);
@@ -98,4 +91,23 @@ it.each([
   const deploy = aCheckout({ isWritable: false });
   await deploy(`repo; ${first}`);
   expect((await deploy(second, { forced })).names).toBe(expected);
+});
+
+describe.each([true, false])('a folder that is writable: %s', (isWritable) => {
+  it.each([
+    [
+      'a submodule',
+      'git init -q m; touch m/b; git -C m add b',
+      `rm -rf m; mkdir m; git update-index --add --cacheinfo 160000,${'1'.repeat(40)},d/m`,
+    ],
+    [
+      'a part outside a sparse checkout',
+      'mkdir m; touch m/b; git add m',
+      'git update-index --skip-worktree m/b; rm -r m',
+    ],
+  ])('keeps %s that was not fetched', async (_, first, second) => {
+    const deploy = aCheckout({ isWritable });
+    await deploy(`repo; touch a; git add a; ${first}`);
+    expect(await deploy(second)).toMatchObject({ names: 'a m/b', said: '' });
+  });
 });

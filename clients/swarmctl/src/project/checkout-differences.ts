@@ -19,9 +19,9 @@ export async function reviseWritable(
   const folder = mount.project.path;
   const source = plan.resolve(folder);
   const gone = goneFrom(here, [...namesOf(facts.previous), ...(facts.previous?.kept ?? []), ...facts.given]);
-  const tracked = await disk.trackedIn(source, [...here.entries.map((one) => one.path), ...gone]);
-  const ignored = await disk.ignoredIn(source, gone);
-  const { set, unsent, undeleted, deleted } = computeFolderEdits({ ...facts, here, forced, tracked, ignored });
+  const tracked = await disk.trackedIn(source, [...namesOf(here), ...gone]);
+  const spared = new Set([...(await disk.ignoredIn(source, gone)), ...(await disk.unfetchedIn(source, gone))]);
+  const { set, unsent, undeleted, deleted } = computeFolderEdits({ ...facts, here, forced, tracked, spared });
   if (unsent.length > 0) {
     plan.warnings.add(
       `Not sent, because Git does not track it: ${named(delivery, unsent)}. To send it, run "git add", or ` +
@@ -30,8 +30,8 @@ export async function reviseWritable(
   }
   if (undeleted.length > 0) {
     const text =
-      `Kept in the volume, because it was sent without Git tracking it: ${named(delivery, undeleted)}. To delete it, ` +
-      `deploy with "${overwriteFlagsFor(undeleted, folder)}". Otherwise add it to .gitignore.`;
+      `Kept in the volume, because Git did not track it when it was sent: ${named(delivery, undeleted)}. ` +
+      `To delete it, deploy with "${overwriteFlagsFor(undeleted, folder)}". Otherwise add it to .gitignore.`;
     plan.warnings.add(text);
     plan.standing.set(text, `${services[0]}: ${undeleted.join()} stay`);
   }
@@ -39,7 +39,7 @@ export async function reviseWritable(
   return set;
 }
 
-/** The set to deploy for a read-only folder. It keeps the previous set's files that Git ignores, such as keys. */
+/** The set to deploy for a read-only folder. It keeps the previous set's files that Git ignores or has not fetched. */
 export async function reviseReadOnly(
   plan: MountPlan,
   disk: ProjectDisk,
@@ -52,6 +52,7 @@ export async function reviseReadOnly(
   const gone = goneFrom(set, namesOf(previous)).filter((name) => !isWithinAny(forced, name));
   const own = gone.length === 0 ? [] : namesOf(set).filter((name) => !PLACEHOLDERS.includes(path.basename(name)));
   const ignored = await disk.ignoredIn(source, [...gone, ...own]);
+  const unfetched = await disk.unfetchedIn(source, gone);
   const mixed = new Set(own.filter((name) => !ignored.has(name)).map(parentOf));
   const isBuild = own.some((name) => ignored.has(name));
   // A new build replaces the former one, which has folders of its own.
@@ -60,10 +61,11 @@ export async function reviseReadOnly(
     replaced = [],
     deleted = [],
   } = Object.groupBy(gone, (name) => {
+    if (unfetched.has(name)) return 'spared';
     if (!ignored.has(name)) return 'deleted';
     return !isBuild || mixed.has(parentOf(name)) ? 'restored' : 'replaced';
   });
-  const needed = new Set(restored.flatMap((name) => [name, ...ancestorsOf(name)]));
+  const needed = new Set([...restored, ...unfetched].flatMap((name) => [name, ...ancestorsOf(name)]));
   for (const entry of previous?.entries ?? []) if (needed.has(entry.path)) entries.set(entry.path, entry);
   if (restored.length > 0) {
     const remedy = 'To remove such a file, name it with --overwrite';

@@ -148,8 +148,8 @@ function wayToKeep({ mount, services }: Delivery, name: string): string {
   const inner = pathWithin(`/${mount.volume?.subpath ?? ''}`, `/${name}`);
   const place = inner === undefined ? 'SERVICE:PATH' : `${services[0]}:${posix.join(mount.target, inner)}`;
   return (
-    `To keep what it wrote, undo your change, or fetch it with "swarmctl cp ${place} DESTINATION" and merge it into ` +
-    'your file first.'
+    `To keep it, undo your change. To have both, fetch it with "swarmctl cp ${place} DESTINATION", merge it into ` +
+    'your file, and deploy with that flag.'
   );
 }
 

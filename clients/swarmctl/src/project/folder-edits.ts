@@ -22,23 +22,23 @@ export interface FolderFacts {
   readonly isFirstFill: boolean;
   /** The paths of --overwrite. */
   readonly forced: readonly string[];
-  /** Undefined outside a repository. It also has the paths of submodules. */
+  /** Undefined outside a repository. */
   readonly tracked: ReadonlySet<string> | undefined;
-  /** Those of the files that only the cluster has which Git would ignore. */
-  readonly ignored: ReadonlySet<string>;
+  /** Files that this checkout is not expected to have: Git ignores them, or has not fetched them. */
+  readonly spared: ReadonlySet<string>;
 }
 
 export interface FolderEdits {
   readonly set: FileSet;
   /** New or changed files that Git does not track. */
   readonly unsent: readonly string[];
-  /** Files that stay although this checkout lacks them, apart from the ignored ones. */
+  /** Files that stay although this checkout lacks them, apart from the spared ones. */
   readonly undeleted: readonly string[];
   readonly deleted: readonly string[];
 }
 
 export function computeFolderEdits(facts: FolderFacts): FolderEdits {
-  const { here, previous, isFirstFill, forced, tracked, ignored } = facts;
+  const { here, previous, isFirstFill, forced, tracked, spared } = facts;
   const before = new Map(leavesOf(isFirstFill ? undefined : previous).map((one) => [one.path, one]));
   const wasTracked = trackedIn(previous);
   const maySend = (one: SentEntry): boolean =>
@@ -53,13 +53,9 @@ export function computeFolderEdits(facts: FolderFacts): FolderEdits {
   const others = [...new Set([...before.keys(), ...(isFirstFill ? [] : (previous?.kept ?? [])), ...facts.given])]
     .filter((name) => !sent.has(name))
     .sort();
-  // A clone has an empty folder in the place of a submodule that it has not fetched.
-  const isUnfetched = (folder: string): boolean => sent.get(folder)?.kind === 'folder' && tracked?.has(folder) === true;
   const mayDelete = (name: string): boolean =>
     isWithinAny(forced, name) ||
-    (tracked !== undefined &&
-      (tracked.has(name) || wasTracked.has(name)) &&
-      !(unsent.has(name) || ignored.has(name) || ancestorsOf(name).some(isUnfetched)));
+    (tracked !== undefined && (tracked.has(name) || wasTracked.has(name)) && !unsent.has(name) && !spared.has(name));
   const staying = others.filter((name) => !mayDelete(name));
   const set = toSet(sent, staying, before);
   const isFile = (name: string): boolean => before.get(name)?.kind !== 'folder';
@@ -73,7 +69,7 @@ export function computeFolderEdits(facts: FolderFacts): FolderEdits {
   return {
     set: isSame || !hasContent ? (previous ?? toFileSet([])) : marked,
     unsent: [...unsent],
-    undeleted: staying.filter((name) => isFile(name) && !unsent.has(name) && !ignored.has(name)),
+    undeleted: staying.filter((name) => isFile(name) && !unsent.has(name) && !spared.has(name)),
     deleted: hasContent ? others.filter((name) => isFile(name) && mayDelete(name)) : [],
   };
 }

@@ -25,16 +25,29 @@ export function listTracked(root: string): Promise<readonly string[]> {
   return listPaths(root, ['ls-files', '-z']);
 }
 
+/** What the index has and a checkout may lack: submodules, and the files outside a sparse checkout. */
+export function listUnfetched(root: string): Promise<readonly string[]> {
+  const pathOf = (entry: string): string => /^(?:S |\S 160000 )[^\t]*\t(.*)/s.exec(entry)?.[1] ?? '';
+  return listPaths(root, ['ls-files', '-z', '-t', '--stage'], { pathOf });
+}
+
 /** Those of the absolute paths that Git would ignore. They need not exist, but must not be behind a link. */
 export function filterIgnored(root: string, paths: readonly string[]): Promise<readonly string[]> {
-  return listPaths(root, ['check-ignore', '--no-index', '-z', '--stdin'], paths.map((one) => `${one}\0`).join(''));
+  return listPaths(root, ['check-ignore', '--no-index', '-z', '--stdin'], {
+    input: paths.map((one) => `${one}\0`).join(''),
+  });
 }
 
 /** Throws if Git is needed and fails. */
-async function listPaths(root: string, command: readonly string[], input = ''): Promise<readonly string[]> {
+async function listPaths(
+  root: string,
+  command: readonly string[],
+  { input = '', pathOf = (entry: string): string => entry } = {},
+): Promise<readonly string[]> {
   const list = async (...flags: readonly string[]): Promise<readonly string[]> =>
     (await git(root, [...flags, ...command], input))
       .split('\0')
+      .map(pathOf)
       .filter(Boolean)
       .map((name) => path.resolve(root, name));
   if (existsSync(path.join(root, '.git'))) return list();

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import path from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FILL_RECORD_NAME, pathWithin, type SentEntry, type SentFile } from '@skep/objects';
-import { filterIgnored, findProjectRoot, listIgnored, listTracked } from './git-files.ts';
+import { filterIgnored, findProjectRoot, listIgnored, listTracked, listUnfetched } from './git-files.ts';
 import { SizeLimit } from './size-limit.ts';
 
 /** They only keep a folder in Git, or are a file manager's. */
@@ -95,6 +95,15 @@ export class ProjectDisk {
   /** Those of the names in a folder that Git would ignore. They need not exist. */
   ignoredIn(source: string, names: readonly string[]): Promise<ReadonlySet<string>> {
     return this.select(source, names, async (top, paths) => new Set(await filterIgnored(top, paths)));
+  }
+
+  /** Those of the missing names in a folder that the project still has, in a part that this checkout leaves out. */
+  unfetchedIn(source: string, names: readonly string[]): Promise<ReadonlySet<string>> {
+    return this.select(source, names, async (top, paths) => {
+      const unfetched = new Set(await listUnfetched(top));
+      const isIn = (one: string): boolean => unfetched.has(one) || (one.length > top.length && isIn(path.dirname(one)));
+      return new Set(paths.filter(isIn));
+    });
   }
 
   isDatabase(file: string): boolean {

@@ -39,7 +39,10 @@ describe('variables', () => {
     expect(load(files, { envFiles: ['/p/other.env'] })).toMatchObject({
       services: { web: { image: 'bb:.9' } },
       notes: [],
-      warnings: ['/p/other.env:1:1: variable TAG0 is not set, so an empty string is used. Set it, or write ${TAG0:-}.'],
+      warnings: [
+        '/p/other.env:1:1: variable TAG0 is not set, so an empty string is used. ' +
+          'Set it. If it may be empty, write ${TAG0:-}.',
+      ],
     });
     expect(load(files, { envFiles: ['/p/no.env'] }).problems?.[0]).toContain(
       'cannot read /p/no.env: it does not exist',

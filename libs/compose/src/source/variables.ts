@@ -91,7 +91,9 @@ export class Interpolator {
     if (!this.warnings.has(name)) {
       this.warnings.set(name, {
         place,
-        text: `variable ${name} is not set, so an empty string is used. Set it, or write \${${name}:-}.`,
+        text:
+          `variable ${name} is not set, so an empty string is used. ` +
+          `Set it. If it may be empty, write \${${name}:-}.`,
         isFromEnvironment: true,
       });
     }

@@ -13,8 +13,8 @@ export function describeUnapplied({ conflicts, databases }: Unapplied, folder: s
     );
   return [
     conflicts.length > 0 &&
-      `The project's version of ${named(conflicts)} is not applied, because a container has written there. ` +
-        `To replace what it wrote, deploy with "${overwriteFlagsFor(conflicts, folder)}"` +
+      `The project's version of ${named(conflicts)} is not applied, because a container has changed it too. ` +
+        `To replace the container's version, deploy with "${overwriteFlagsFor(conflicts, folder)}"` +
         `${conflicts.length > NAMED_MAX ? ', which also deletes the sent files there that the project lacks' : ''}.`,
     databases.length > 0 &&
       `The database ${named(databases)} is not applied, because its volume is in use. ` +
