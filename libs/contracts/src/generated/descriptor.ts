@@ -15633,12 +15633,16 @@ export const descriptor = {
         },
         "volumes": {
          "rule": "repeated",
-         "type": "AnonymousVolume",
+         "type": "VolumeToFill",
          "id": 2
+        },
+        "imageId": {
+         "type": "string",
+         "id": 3
         }
        }
       },
-      "AnonymousVolume": {
+      "VolumeToFill": {
        "fields": {
         "name": {
          "type": "string",

@@ -36,8 +36,8 @@ export interface ImageCopiesMethods {
   /** The same for the sent files of one of a task's mounts. */
   readonly fetchFiles: Rpc<'one-one', FetchFilesRequest, FetchFilesResponse>;
   /**
-   * Before a task starts: fills its anonymous volumes from those of its predecessor, if that ended on another node
-   * which is still usable.
+   * Before a task starts: fills its volumes from the anonymous ones that its predecessor had at the same paths, if that
+   * has ended on a node which is still usable.
    */
   readonly fetchAnonymousVolumes: Rpc<'one-one', FetchAnonymousVolumesRequest, FetchAnonymousVolumesResponse>;
 }
@@ -51,15 +51,17 @@ export type FetchFilesResponse = Readonly<Record<never, never>>;
 
 export interface FetchAnonymousVolumesRequest {
   readonly taskId: string;
-  readonly volumes: readonly AnonymousVolume[];
+  readonly volumes: readonly VolumeToFill[];
+  /** Of the task's container. */
+  readonly imageId: string;
 }
 
-export interface AnonymousVolume {
-  /** On the caller's node. */
+export interface VolumeToFill {
+  /** An anonymous or a new volume on the caller's node. */
   readonly name: string;
   /** Its path in the container. */
   readonly target: string;
-  /** The image has files at that path, so an update does not fill it. */
+  /** The image has files at that path, so an update to another image does not fill it. */
   readonly hidesImageFiles: boolean;
 }
 

@@ -470,7 +470,6 @@ export type {
   WatchSeriesEntriesResponse,
 } from './history.ts';
 export type {
-  AnonymousVolume,
   FetchAnonymousVolumesRequest,
   FetchAnonymousVolumesResponse,
   FetchFilesRequest,
@@ -488,6 +487,7 @@ export type {
   ResolveImageResponse,
   SetImageNameRequest,
   SetImageNameResponse,
+  VolumeToFill,
 } from './images.ts';
 export type {
   ListenSubscriptionsRequest,

@@ -441,6 +441,7 @@ export {
   isSentMount,
   isSharedFileSystem,
   isSystemPath,
+  cleanPath,
   KEPT_VOLUMES_LABEL,
   mapMounts,
   pathWithin,

@@ -190,7 +190,7 @@ export async function startContainer(
     // Repeat both in case the machine has rebooted since the creation, which unmounts volumes and loses secrets.
     await parts.volumes.prepare(task, signals.step);
     await writeFiles(parts, task, signals);
-    if (parts.hooks?.mounts) await parts.hooks.mounts.beforeStart(task, container, signals.step);
+    if (parts.hooks?.mounts) await parts.hooks.mounts.beforeStart(task, container, parts.newVolumes, signals.step);
     if (parts.hooks !== undefined) await parts.hooks.beforeStart(task, container.id, signals.step);
     await parts.changes.hold(signals.step, async () => {
       await parts.engine.startContainer(container.id, signals.process);

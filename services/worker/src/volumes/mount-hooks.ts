@@ -5,6 +5,12 @@ import type { ContainerCreation, ContainerInspection } from '@skep/ports';
 export interface MountHooks {
   beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation>;
   findWarnings(task: Task, signal: AbortSignal): Promise<readonly string[]>;
-  beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void>;
+  /** `newVolumes` are those that no container has started with. */
+  beforeStart(
+    task: Task,
+    container: ContainerInspection,
+    newVolumes: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<void>;
   afterRemove(container: ContainerInspection, signal: AbortSignal): Promise<void>;
 }

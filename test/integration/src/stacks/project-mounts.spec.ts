@@ -180,11 +180,11 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
   });
 
   it('pin a host path, keep an anonymous volume, and stop nothing for a missing path', async () => {
-    const file = (more) => ({
+    const file = (more, version = 2) => ({
       'host.yaml': `x-app: &app ${APP}
-services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
+services: { db: { <<: *app, image: "skep/web:${version}", volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
     });
-    write(file(''));
+    write(file('', 1));
     await deploy('-c host.yaml srv', { user: 'boss' });
     await inSkep('srv_db', 'echo row | tee /host/rows /kept/rows /www/rows');
     await must('volume', 'backup', await volumeOf('srv_'));
@@ -207,11 +207,13 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     );
   });
 
-  it('take an anonymous volume through a move and a restore', async () => {
-    const volumes = '[data:/data, /www]';
-    write({
-      'blog.yaml': `x-app: &app ${APP}\nservices: { web: { <<: *app, volumes: ${volumes} } }\nvolumes: { data: {} }`,
+  it('take an anonymous volume through a move, a restore and a stop, and into a named one', async () => {
+    const file = (mount) => ({
+      'blog.yaml': `x-app: &app ${APP}
+services: { web: { <<: *app, volumes: [data:/data, "${mount}"] } }
+volumes: { data: {}, html: {} }`,
     });
+    write(file('/www'));
     await deploy('-c blog.yaml blog', { user: 'boss' });
     await inSkep('blog_web', 'cd /www; rm -r *; echo kept | tee a /data/a; chown 7 a; chmod 751 .');
     const kept = () => inSkep('blog_web', 'cd /www; cat a; stat -c "%n %u %a" . $(ls -A)');
@@ -221,6 +223,11 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     expect([(await nodeOf('blog_web')).name === name, await kept()]).toEqual([false, expected]);
     await must('volume', 'backup', 'blog_data');
     await must('volume', 'restore', 'blog_data');
+    expect(await kept()).toBe(expected);
+    await must('service', 'scale', 'blog_web=0');
+    await must('service', 'update', '--replicas', '1', '--env-add', 'SAME=image', 'blog_web');
+    write(file('html:/www'));
+    await deploy('-c blog.yaml blog', { user: 'boss' });
     expect(await kept()).toBe(expected);
     await must('stack', 'rm', 'blog');
   });

@@ -1,4 +1,4 @@
-import type { RestartRecord, Task } from '@skep/contracts';
+import type { RestartRecord, ServiceSpec, Task } from '@skep/contracts';
 import { isJob, isLocalVolume, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from '../task-condition.ts';
@@ -25,6 +25,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   const { name, labels } = service.spec.annotations;
   const spec = options.spec?.task ?? service.spec.task;
   const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
+  const hasPredecessor = options.slot.tasks.length > 0 && options.overlaps !== true;
   const task: Task = {
     id: context.newId(),
     // The store overwrites this when it applies the change.
@@ -44,7 +45,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   return {
     ...task,
     ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
-    ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
+    ...(hasPredecessor && keepsAnonymousVolumes(service.spec) && { keepsAnonymousVolumes: true }),
     ...hostDataOf(context.view, { ...service.spec, task: spec }, options.slot.tasks),
     ...standInOf(context, options.slot),
     ...orderOf(options.slot),
@@ -67,7 +68,6 @@ export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): P
 }
 
 /** Other services start with new volumes, as on Swarm. A move or a restore never stops their tasks. */
-function keepsAnonymousVolumes({ service: { spec } }: ServiceContext, { slot, overlaps }: NewTaskOptions): boolean {
-  if (slot.tasks.length === 0 || overlaps === true || isJob(spec.mode)) return false;
-  return stackOfSpec(spec) !== undefined || spec.task.container.mounts.some(isLocalVolume);
+export function keepsAnonymousVolumes(spec: ServiceSpec): boolean {
+  return !isJob(spec.mode) && (stackOfSpec(spec) !== undefined || spec.task.container.mounts.some(isLocalVolume));
 }

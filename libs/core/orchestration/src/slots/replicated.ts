@@ -2,6 +2,8 @@ import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { resolveReplicas } from '@skep/objects';
 import { inKeepingOrder } from './keeping-order.ts';
+import { keepsAnonymousVolumes } from './new-task.ts';
+import { computeRestart } from './restart.ts';
 import type { Slot } from './slot.ts';
 import { compareNewestFirst, type ServiceContext } from '../task-condition.ts';
 
@@ -42,9 +44,22 @@ export function* replicatedSlots(context: ServiceContext): Steps<Slot[]> {
     });
   const vacated = unwanted.map((number): Slot => {
     const reason = 'the service was scaled down';
-    return { number, nodeId: '', tasks: bySlot.get(number) ?? [], purpose: 'forget', reason, updatable: false };
+    const tasks = bySlot.get(number) ?? [];
+    const purpose = replicas === 0 && holdsData(context, tasks) ? 'stop' : 'forget';
+    return { number, nodeId: '', tasks, purpose, reason, updatable: false };
   });
   return [...filled, ...vacated];
+}
+
+/** Scaling to 0 is how a service is stopped, so a slot keeps the containers whose volumes its next task will take. */
+function holdsData(context: ServiceContext, tasks: readonly Task[]): boolean {
+  const { spec, specVersion } = context.service;
+  const history = context.historyAmong(tasks);
+  return (
+    keepsAnonymousVolumes(spec) &&
+    history.some(({ status }) => status.container?.hasAnonymousVolumes) &&
+    computeRestart(context, history, specVersion).kind === 'start'
+  );
 }
 
 function lowestFreeSlots(taken: ReadonlySet<number>, count: number): number[] {

@@ -15,7 +15,7 @@ export interface Slot {
    * What the slot should contain.
    * - fill: one live task.
    * - keep: whatever it has now. Nothing is added or updated (a paused node).
-   * - stop: no live task, but its history is kept (a drained node).
+   * - stop: no live task, but its history is kept (a drained node, or anonymous volumes at 0 replicas).
    * - forget: no tasks at all (a surplus slot, a removed node).
    */
   readonly purpose: 'fill' | 'keep' | 'stop' | 'forget';

@@ -287,3 +287,15 @@ it.each([
     .filter(({ action }) => action === 'create');
   expect(created.map(({ object }) => object.keepsAnonymousVolumes)).toEqual([expected]);
 });
+
+it.each([
+  [true, 'a: shutdown'],
+  [undefined, 'a: remove'],
+])('scales a stack to 0, with anonymous volumes: %s', (hasAnonymousVolumes, want) => {
+  const spec = {
+    annotations: { labels: { 'com.docker.stack.namespace': 'shop' } },
+    mode: { kind: 'replicated', replicas: 0 },
+  };
+  const status = { state: 'running', container: { containerId: 'c', pid: 1, hasAnonymousVolumes } };
+  expect(summarise(planFor({ service: { spec }, nodes, tasks: { a: { slot: 1, on: 'n1', status } } }))).toEqual([want]);
+});

@@ -7,7 +7,7 @@ import type { EnginePool } from '../pool/engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
 import type { CopyProgress } from './image-relay.ts';
 import type { ArtifactBackups, ImageSupply } from './image-supply.ts';
-import { copyAnonymousVolumes, findRemoteHolder } from '../projects/anonymous-copies.ts';
+import { copyAnonymousVolumes, findHolder } from '../projects/anonymous-copies.ts';
 import { type FilePool, spreadFiles, takeInventory } from '../projects/file-copies.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
@@ -48,13 +48,13 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
       }
       throw new RpcError('unavailable', failures[nodeId] ?? 'no node that answers has them. Deploy the stack again');
     },
-    fetchAnonymousVolumes: async ({ taskId, volumes }, context) => {
-      const task = await ownTask(taskId, context);
-      const holder = findRemoteHolder(task, tasksOf(task.serviceId));
+    fetchAnonymousVolumes: async (request, context) => {
+      const task = await ownTask(request.taskId, context);
+      const holder = findHolder(task, tasksOf(task.serviceId));
       // A node that has only lost its session is about to be back, or down.
       const isAwaited = nodeOf(holder?.nodeId ?? '')?.status.state === 'disconnected';
       if (holder && (isAwaited || pool.engines().some(({ nodeId }) => nodeId === holder.nodeId))) {
-        await copyAnonymousVolumes(pool, { task, holder, volumes }, context.signal).catch((cause: unknown) => {
+        await copyAnonymousVolumes(pool, { ...request, task, holder }, context.signal).catch((cause: unknown) => {
           throw new RpcError('unavailable', messageOf(cause), { cause });
         });
       }

@@ -1,5 +1,5 @@
-// Brings a task the contents of the anonymous volumes that its predecessor had on another node.
-import type { AnonymousVolume, Task } from '@skep/contracts';
+// Brings a task the contents of the anonymous volumes that its predecessor had, where it cannot take them over.
+import type { FetchAnonymousVolumesRequest, Task } from '@skep/contracts';
 import {
   ALL_XATTRS,
   type HelperEngine,
@@ -29,28 +29,36 @@ interface End {
   readonly volume: string;
 }
 
-/** The last task of the slot that ran, if it has ended on another node and has anonymous volumes there. */
-export function findRemoteHolder(task: Task, ofService: readonly Task[]): Task | undefined {
+interface ContainerJson {
+  readonly Image: string;
+  readonly Mounts: readonly { readonly Name?: string; readonly Destination: string }[];
+}
+
+/** The last task of the slot that ran, if it has ended and has anonymous volumes. */
+export function findHolder(task: Task, ofService: readonly Task[]): Task | undefined {
   const [last] = ofService
-    .filter(({ id, slot, status }) => id !== task.id && slot === task.slot && status.runningSinceMs !== undefined)
+    .filter(({ id, slot, nodeId }) => id !== task.id && slot === task.slot && (slot !== 0 || nodeId === task.nodeId))
+    .filter(({ status }) => status.runningSinceMs !== undefined)
     .sort((a, b) => positionOfTask(b) - positionOfTask(a));
-  // The tasks of a global service have the same slot on all nodes.
-  const isElsewhere = task.keepsAnonymousVolumes === true && task.slot !== 0 && last?.nodeId !== task.nodeId;
-  return isElsewhere && last?.status.container?.hasAnonymousVolumes && isTerminal(last.status.state) ? last : undefined;
+  const hasVolumes = task.keepsAnonymousVolumes === true && last?.status.container?.hasAnonymousVolumes === true;
+  return hasVolumes && isTerminal(last.status.state) ? last : undefined;
 }
 
 /** Copies nothing if the holder's container is gone. */
 export async function copyAnonymousVolumes(
   pool: Pick<EnginePool, 'engine'>,
-  { task, holder, volumes }: { task: Task; holder: Task; volumes: readonly AnonymousVolume[] },
+  { task, holder, volumes, imageId }: { task: Task; holder: Task } & FetchAnonymousVolumesRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const source = pool.engine(holder.nodeId);
   const path = `/containers/${holder.status.container?.containerId}/json`;
-  const found = await source.find<{ Mounts: readonly { Name?: string; Destination: string }[] }>({ path, signal });
+  const found = await source.find<ContainerJson>({ path, signal });
+  // Engines with different image stores give one image different IDs.
+  const isNewImage = found?.Image !== imageId && !deepEqual(task.spec, holder.spec);
   for (const { target, name, hidesImageFiles } of volumes) {
     const former = found?.Mounts.find(({ Destination }) => Destination === target)?.Name ?? '';
-    if (!isAnonymousName(former) || (hidesImageFiles && !deepEqual(task.spec, holder.spec))) continue;
+    const isTakenOver = holder.nodeId === task.nodeId && isAnonymousName(name);
+    if (!isAnonymousName(former) || isTakenOver || (hidesImageFiles && isNewImage)) continue;
     await copy({ engine: source, volume: former }, { engine: pool.engine(task.nodeId), volume: name }, task.id, signal);
   }
 }

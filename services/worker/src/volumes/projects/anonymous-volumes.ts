@@ -1,9 +1,9 @@
 // As in Compose, a new container takes over the anonymous volumes of the one that it replaces.
 import { posix } from 'node:path';
 import { messageOf } from '@skep/base';
-import type { AnonymousVolume, ImageCopiesMethods, Mount, Task } from '@skep/contracts';
+import type { ImageCopiesMethods, Mount, Task, VolumeToFill } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { deepEqual, KEPT_VOLUMES_LABEL, positionOfTask } from '@skep/objects';
+import { cleanPath, isTerminal, KEPT_VOLUMES_LABEL, localVolumesOf, positionOfTask } from '@skep/objects';
 import {
   type ContainerCreation,
   type ContainerEngine,
@@ -12,7 +12,8 @@ import {
   type RpcClient,
   RpcError,
 } from '@skep/ports';
-import { hasFilesAt, inspectImage } from './image-files.ts';
+import { writtenVolumes } from '../local-volumes/local-volumes.ts';
+import { hasFilesAt, imageIdOf, inspectImage } from './image-files.ts';
 
 const COPY_MS_MAX = 48 * 3_600_000;
 
@@ -30,8 +31,8 @@ interface Predecessor {
 }
 
 /**
- * Adds the previous container's anonymous volumes to the creation. An update does not keep a volume at whose path the
- * image has files, such as node_modules, because it would hide the new ones.
+ * Adds the previous container's anonymous volumes to the creation. A volume is not kept if a new image has files at its
+ * path, such as node_modules, because it would hide them.
  */
 export async function withKeptVolumes(
   parts: AnonymousVolumeDependencies,
@@ -39,11 +40,11 @@ export async function withKeptVolumes(
   creation: ContainerCreation,
   signal: AbortSignal,
 ): Promise<ContainerCreation> {
-  const former = new Map<string, { readonly source: string; readonly isUpdate: boolean }>();
+  const former = new Map<string, { readonly source: string; readonly containerId: string }>();
   for (const { task: other, container } of await predecessorsOf(parts, task, signal)) {
     for (const [target, source] of Object.entries(container.anonymousVolumes ?? {})) {
       if (former.has(target) || other.spec.container.mounts.some((one) => one.source === source)) continue;
-      former.set(target, { source, isUpdate: !deepEqual(other.spec, task.spec) });
+      former.set(target, { source, containerId: container.id });
     }
   }
   if (former.size === 0) return creation;
@@ -51,13 +52,15 @@ export async function withKeptVolumes(
   const image = await inspectImage(parts.local, spec.image, signal);
   const declared = Object.keys(image.Config?.Volumes ?? {}).map((target) => posix.resolve('/', target));
   const kept: Mount[] = [];
-  for (const [target, { source, isUpdate }] of former) {
+  for (const [target, { source, containerId }] of former) {
     const isThere = (one: { readonly target: string }): boolean => posix.resolve(one.target) === target;
     const own = spec.mounts.find(isThere);
     const isAnonymous = own
       ? own.type === 'volume' && own.source === ''
       : declared.includes(target) && !files.some(isThere);
-    if (!isAnonymous || (isUpdate && (await hasFilesAt(parts.local, image.Id, target, signal)))) continue;
+    if (!isAnonymous) continue;
+    const isNewImage = (await imageIdOf(parts.local, containerId, signal)) !== image.Id;
+    if (isNewImage && (await hasFilesAt(parts.local, image.Id, target, signal))) continue;
     kept.push({ type: 'volume', readOnly: false, tmpfsSizeBytes: 0, ...own, source, target });
   }
   if (kept.length === 0) return creation;
@@ -66,25 +69,37 @@ export async function withKeptVolumes(
   return { ...creation, labels, spec: { ...spec, mounts: [...others, ...kept] } };
 }
 
-/** Has the managers fill the container's anonymous volumes, unless the task that it replaces started on this node. */
+/**
+ * Has the managers copy what the container could not take over: an anonymous volume on another node, or one in whose
+ * place it mounts a new named volume.
+ */
 export async function fetchKeptVolumes(
   parts: AnonymousVolumeDependencies,
   task: Task,
-  { id, anonymousVolumes }: ContainerInspection,
+  { container, newVolumes }: { readonly container: ContainerInspection; readonly newVolumes: ReadonlySet<string> },
   signal: AbortSignal,
 ): Promise<void> {
-  if (task.keepsAnonymousVolumes !== true || anonymousVolumes === undefined) return;
+  if (task.keepsAnonymousVolumes !== true) return;
+  const isShared = (name: string): boolean =>
+    parts
+      .tasks()
+      .some((one) => one.id !== task.id && !isTerminal(one.status.state) && writtenVolumes(one).includes(name));
+  const volumes = localVolumesOf(task)
+    .filter(({ name, mount }) => newVolumes.has(name) && !mount.readOnly && !isShared(name))
+    .filter(({ mount }) => !mount.volume?.subpath && !mount.project?.filesId)
+    .map(({ name, mount }): VolumeToFill => ({ name, target: cleanPath(mount.target), hidesImageFiles: false }));
+  if (volumes.length === 0 && container.anonymousVolumes === undefined) return;
   const replaced = (await predecessorsOf(parts, task, signal)).find((one) => one.task.id === task.replacesTaskId);
-  if (replaced !== undefined && replaced.container.status !== 'created') return;
-  const { Image } = await parts.local.json<{ Image: string }>({ path: `/containers/${id}/json`, signal });
-  const volumes: AnonymousVolume[] = [];
-  for (const [target, name] of Object.entries(anonymousVolumes)) {
+  const isTakenOver = replaced !== undefined && replaced.container.status !== 'created';
+  const imageId = await imageIdOf(parts.local, container.id, signal);
+  for (const [target, name] of Object.entries(isTakenOver ? {} : (container.anonymousVolumes ?? {}))) {
     if (task.spec.container.mounts.some(({ source }) => source === name)) continue;
-    volumes.push({ name, target, hidesImageFiles: await hasFilesAt(parts.local, Image, target, signal) });
+    volumes.push({ name, target, hidesImageFiles: await hasFilesAt(parts.local, imageId, target, signal) });
   }
+  if (volumes.length === 0) return;
   await parts
     .callManager((client) =>
-      client.fetchAnonymousVolumes({ taskId: task.id, volumes }, { signal, deadlineMs: COPY_MS_MAX }),
+      client.fetchAnonymousVolumes({ taskId: task.id, volumes, imageId }, { signal, deadlineMs: COPY_MS_MAX }),
     )
     .catch((cause: unknown) => {
       // The managers are of the previous release.

@@ -17,6 +17,10 @@ export function inspectImage(engine: HelperEngine, image: string, signal: AbortS
   return engine.json({ path: `/images/${encodeURI(image)}/json`, signal });
 }
 
+export async function imageIdOf(engine: HelperEngine, containerId: string, signal: AbortSignal): Promise<string> {
+  return (await engine.json<{ Image: string }>({ path: `/containers/${containerId}/json`, signal })).Image;
+}
+
 /** The IDs behind a container's `user`, which may have names. */
 export async function resolveUser(
   engine: HelperEngine,

@@ -39,7 +39,7 @@ import {
 } from './anonymous-volumes.ts';
 import { FileStore } from './file-store.ts';
 import { openFileTransfer } from './file-transfers.ts';
-import { inspectImage, resolveUser } from './image-files.ts';
+import { imageIdOf, inspectImage, resolveUser } from './image-files.ts';
 import { ProjectVolumes, type VolumeMount, volumeMountsOf } from './project-volumes.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
 import { claimScript } from './fill-scripts.ts';
@@ -123,17 +123,18 @@ export class ProjectMounts implements MountHooks, Runnable {
     });
   }
 
-  async beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void> {
-    await fetchKeptVolumes(this.parts, task, container, signal);
+  async beforeStart(
+    task: Task,
+    container: ContainerInspection,
+    newVolumes: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await fetchKeptVolumes(this.parts, task, { container, newVolumes }, signal);
     const mounts = volumeMountsOf(task);
     if (mounts.length === 0) return;
     await asStep(signal, async (within) => {
       const root = await this.parts.engine.containerRoot(within);
-      const { Image } = await this.parts.local.json<{ Image: string }>({
-        path: `/containers/${container.id}/json`,
-        signal: within,
-      });
-      const user = await this.userOf(Image, task, within);
+      const user = await this.userOf(await imageIdOf(this.parts.local, container.id, within), task, within);
       const fill = (mount: VolumeMount): Promise<void> =>
         this.volumes.fill(mount, { root, owner: mount.readOnly ? root : user }, within);
       await Promise.all(distinctVolumes(mounts).map(fill));
