@@ -341,6 +341,12 @@ export class IprouteHost {
     return fromKernel(() => readlinkSync(`/proc/${pid}/ns/net`));
   }
 
+  /** Whether the process runs under userns-remap, or on a node that is an unprivileged container itself. */
+  async isInUserNamespace(pid: number): Promise<boolean> {
+    const map = await fromKernel(() => readFileSync(`/proc/${pid}/uid_map`, 'utf8'));
+    return map !== undefined && !/^\s*0\s+0\s+4294967295\s*$/.test(map);
+  }
+
   private async hasEnded(pid: number): Promise<boolean> {
     return (await this.networkNamespace(pid)) === undefined;
   }

@@ -60,6 +60,7 @@ async function forgottenAtStart(state: NetworkState): Promise<readonly Connectio
       host: {
         hasIpv6: false,
         networkNamespace: async () => 'net:[1]',
+        isInUserNamespace: async () => false,
         forgetConnections: async (_where: unknown, matches: readonly ConnectionMatch[]) => {
           forgotten.push(...matches);
         },

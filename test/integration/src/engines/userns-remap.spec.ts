@@ -59,7 +59,8 @@ it('gives secrets, configs and resolv.conf to the users of a container whose eng
   const [task] = await fixture.running('web', 1);
   if (task === undefined) throw new Error('no task');
   const script = `awk '{ print $2 }' /proc/self/uid_map; stat -c '%u:%g %a' /run/secrets/own /run/secrets/roots /config
-    cat /run/secrets/own /config; timeout 5 wget -q -O - http://web:8080/health`;
+    cat /run/secrets/own /config; timeout 5 wget -q -O - http://web:8080/health
+    nslookup -type=a web 127.0.0.11 | grep -c ^Name`;
   const { output } = await worker.host.engine.exec(containerOf(task), ['sh', '-c', script]);
   expect(output.trim().split('\n')).toEqual([
     `${ROOT.uid}`,
@@ -69,6 +70,7 @@ it('gives secrets, configs and resolv.conf to the users of a container whose eng
     'hunter2',
     'hunter2',
     'ok',
+    '1',
   ]);
 });
 

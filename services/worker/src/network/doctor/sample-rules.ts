@@ -4,7 +4,6 @@ import { renderEncryptionTable } from '../encryption/render-encryption-table.ts'
 import { renderContainerTimeouts, renderHostTimeouts } from '../filter/attempt-timeout.ts';
 import { renderIpv6GatewayTable } from '../filter/render-ipv6-gateway-table.ts';
 import { renderVipTable, type VirtualAddress } from '../filter/render-vip-table.ts';
-import { renderResolverRedirect } from '../filter/resolver-redirect.ts';
 import { planFirewall } from '../host/firewall-plan.ts';
 import { renderRoutedIsolation } from '../host/render-isolation-tables.ts';
 import type { MeshPort } from '../mesh/mesh-port.ts';
@@ -111,13 +110,7 @@ function vipTable(family: AddressFamily): FilterTable {
     },
     { address: addressOf(family, 23), backends: [] },
   ];
-  const redirect =
-    family === IPV4 ? renderResolverRedirect({ server: GATEWAY.address, client: addressOf(IPV4, 2) }) : '';
-  return {
-    family: family.name,
-    name: VIRTUAL_ADDRESS_TABLE,
-    body: renderVipTable(services, 'sample', family) + redirect,
-  };
+  return { family: family.name, name: VIRTUAL_ADDRESS_TABLE, body: renderVipTable(services, 'sample', family) };
 }
 
 /** An address from the ranges reserved for documentation. */

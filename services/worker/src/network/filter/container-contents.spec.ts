@@ -51,7 +51,8 @@ describe("the contents of containers' tables", () => {
     const tables = new ContainerTables();
     const { ranges } = NETWORK_AGENT_DEFAULTS;
     const state = { version: 1, vxlanPort: 7789, meshIndex: 1, peers: [], networks: [], ports: [] };
-    for (const one of [a, b, c, d]) await contents.replace(one, tables.tablesFor(one, state, ranges), [], signal);
+    for (const one of [a, b, c, d])
+      await contents.replace(one, tables.tablesFor(one, state, { ranges, redirects: true }), [], signal);
     const rounds: string[][] = [];
     for (const present of [[a, b, c], [b, c], [c, d], [d, c], [c]]) {
       for (const one of present) await contents.haveDrifted(one, signal);

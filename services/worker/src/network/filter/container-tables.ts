@@ -61,7 +61,11 @@ export class ContainerTables {
   private booksBefore: ReadonlyMap<string, readonly AddressBook[]> = new Map();
 
   /** A container's tables. They cover only its own networks' services, and IPv6 only if one of those has it. */
-  tablesFor(container: LocalContainer, state: NetworkState, ranges: ReservedRanges): VipTable[] {
+  tablesFor(
+    container: LocalContainer,
+    state: NetworkState,
+    { ranges, redirects }: { readonly ranges: ReservedRanges; readonly redirects: boolean },
+  ): VipTable[] {
     if (state !== this.state) {
       this.booksBefore = this.books;
       this.books = new Map();
@@ -74,7 +78,7 @@ export class ContainerTables {
       books = booksOf(networks, this.booksBefore.get(key) ?? []);
       this.books.set(key, books);
     }
-    const path = resolverPathOf(container, state, ranges);
+    const path = redirects ? resolverPathOf(container, state, ranges) : undefined;
     const redirect = path === undefined ? '' : renderResolverRedirect(path);
     return books.map((book) => new VipTable(book, container.taskId, book.family === IPV4 ? redirect : ''));
   }

@@ -262,7 +262,9 @@ export class FilterPlane {
         this.containers.noteEnded(container);
         return;
       }
-      const tables = this.tables.tablesFor(container, pass.state, pass.facts.ranges);
+      // In a user namespace, newer kernels refuse a table that rewrites addresses without NAT.
+      const redirects = !(await this.host.isInUserNamespace(container.pid));
+      const tables = this.tables.tablesFor(container, pass.state, { ranges: pass.facts.ranges, redirects });
       const hasDrifted = pass.checksDrift && (await this.contents.haveDrifted(container, signal));
       const change = hasDrifted ? 'drifted' : await this.contents.change(container, tables, signal);
       if (change === 'drifted') this.onDrift('container-table');
