@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { filePathsIn } from '@skep/objects';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { reviseReadOnly, reviseWritable } from './checkout-differences.ts';
-import { namesOf } from './folder-edits.ts';
 import { MountPlan } from './mount-plan.ts';
 import { ProjectDisk } from './project-disk.ts';
 
@@ -24,7 +24,7 @@ function aCheckout({ isWritable }) {
       ? await reviseWritable(plan, disk, delivery, { previous, given: [], isFirstFill: !previous, ...facts })
       : await reviseReadOnly(plan, disk, delivery, previous);
     const said = [...plan.warnings, ...plan.lines.map(({ text }) => text)].join('\n');
-    return { names: namesOf(previous).join(' '), kept: previous.kept, isSame: previous === before, said };
+    return { names: filePathsIn(previous).join(' '), kept: previous.kept, isSame: previous === before, said };
   };
 }
 

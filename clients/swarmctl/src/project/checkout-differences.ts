@@ -1,12 +1,18 @@
 // Revises the files that a checkout has in a folder by what the cluster has, and tells the user of the differences.
 import path from 'node:path';
-import { nameSome } from '@skep/base';
-import { ancestorsOf, type FileSet, overwriteFlagsFor, parentOf, toFileSet } from '@skep/objects';
-import { computeFolderEdits, type FolderFacts, isWithinAny, namesOf } from './folder-edits.ts';
+import {
+  ancestorsOf,
+  filePathsIn,
+  type FileSet,
+  isWithinAny,
+  namePaths,
+  overwriteFlagsFor,
+  parentOf,
+  toFileSet,
+} from '@skep/objects';
+import { computeFolderEdits, type FolderFacts } from './folder-edits.ts';
 import type { Delivery, MountPlan } from './mount-plan.ts';
 import { PLACEHOLDERS, type ProjectDisk } from './project-disk.ts';
-
-const NAMED_MAX = 5;
 
 /** The set to deploy for a writable folder. */
 export async function reviseWritable(
@@ -18,19 +24,19 @@ export async function reviseWritable(
   const { set: here, forced, mount, services } = delivery;
   const folder = mount.project.path;
   const source = plan.resolve(folder);
-  const gone = goneFrom(here, [...namesOf(facts.previous), ...(facts.previous?.kept ?? []), ...facts.given]);
-  const tracked = await disk.trackedIn(source, [...namesOf(here), ...gone]);
+  const gone = goneFrom(here, [...filePathsIn(facts.previous), ...(facts.previous?.kept ?? []), ...facts.given]);
+  const tracked = await disk.trackedIn(source, [...filePathsIn(here), ...gone]);
   const spared = new Set([...(await disk.ignoredIn(source, gone)), ...(await disk.unfetchedIn(source, gone))]);
   const { set, unsent, undeleted, deleted } = computeFolderEdits({ ...facts, here, forced, tracked, spared });
   if (unsent.length > 0) {
     plan.warnings.add(
-      `Not sent, because Git does not track it: ${named(delivery, unsent)}. To send it, run "git add", or ` +
+      `Not sent, because Git does not track it: ${namePaths(unsent, folder)}. To send it, run "git add", or ` +
         `deploy with "${overwriteFlagsFor(unsent, folder)}". Otherwise add it to .gitignore.`,
     );
   }
   if (undeleted.length > 0) {
     const text =
-      `Kept in the volume, because Git did not track it when it was sent: ${named(delivery, undeleted)}. ` +
+      `Kept in the volume, because Git did not track it when it was sent: ${namePaths(undeleted, folder)}. ` +
       `To delete it, deploy with "${overwriteFlagsFor(undeleted, folder)}". Otherwise add it to .gitignore.`;
     plan.warnings.add(text);
     plan.standing.set(text, `${services[0]}: ${undeleted.join()} stay`);
@@ -49,8 +55,8 @@ export async function reviseReadOnly(
   const { set, forced, mount } = delivery;
   const source = plan.resolve(mount.project.path);
   const entries = new Map(set.entries.map((one) => [one.path, one]));
-  const gone = goneFrom(set, namesOf(previous)).filter((name) => !isWithinAny(forced, name));
-  const own = gone.length === 0 ? [] : namesOf(set).filter((name) => !PLACEHOLDERS.includes(path.basename(name)));
+  const gone = goneFrom(set, filePathsIn(previous)).filter((name) => !isWithinAny(forced, name));
+  const own = gone.length === 0 ? [] : filePathsIn(set).filter((name) => !PLACEHOLDERS.includes(path.basename(name)));
   const ignored = await disk.ignoredIn(source, [...gone, ...own]);
   const unfetched = await disk.unfetchedIn(source, gone);
   const mixed = new Set(own.filter((name) => !ignored.has(name)).map(parentOf));
@@ -69,7 +75,7 @@ export async function reviseReadOnly(
   for (const entry of previous?.entries ?? []) if (needed.has(entry.path)) entries.set(entry.path, entry);
   if (restored.length > 0) {
     const remedy = 'To remove such a file, name it with --overwrite';
-    plan.warnings.add(`Ignored by Git, and kept as last sent: ${named(delivery, restored)}. ${remedy}.`);
+    plan.warnings.add(`Ignored by Git, and kept as last sent: ${namePaths(restored, mount.project.path)}. ${remedy}.`);
   }
   noteDeleted(plan, delivery, replaced, "this checkout's ignored files replace");
   noteDeleted(plan, delivery, deleted, 'the project no longer has');
@@ -83,14 +89,7 @@ function goneFrom({ entries }: FileSet, names: readonly string[]): readonly stri
   return names.filter((name) => !kinds.has(name) && ancestorsOf(name).every(isFolder));
 }
 
-function noteDeleted(plan: MountPlan, delivery: Delivery, deleted: readonly string[], reason: string): void {
-  const [service = ''] = delivery.services;
-  if (deleted.length > 0) plan.note({ service }, `deleting ${named(delivery, deleted)}, which ${reason}`);
-}
-
-function named({ mount }: Delivery, names: readonly string[]): string {
-  return nameSome(
-    names.map((name) => `${mount.project.path}/${name}`),
-    NAMED_MAX,
-  );
+function noteDeleted(plan: MountPlan, { mount, services }: Delivery, deleted: readonly string[], reason: string): void {
+  if (deleted.length === 0) return;
+  plan.note({ service: services[0] ?? '' }, `deleting ${namePaths(deleted, mount.project.path)}, which ${reason}`);
 }

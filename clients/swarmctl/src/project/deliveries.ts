@@ -5,7 +5,9 @@ import { messageOf } from '@skep/base';
 import type { LocalVolumeCopy, Mount, Node, SpreadFilesResponse } from '@skep/contracts';
 import type { Problem } from '@skep/deploy';
 import {
-  describeUnapplied,
+  describeConflicts,
+  describeDatabases,
+  filePathsIn,
   type FileSet,
   folderOfVolume,
   hasWorker,
@@ -21,7 +23,7 @@ import { dialNode } from '../client/node-engine.ts';
 import type { Delivery, MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
 import { reviseReadOnly, reviseWritable } from './checkout-differences.ts';
-import { namesOf, withMarks } from './folder-edits.ts';
+import { withMarks } from './folder-edits.ts';
 
 const SPREAD = { deadlineMs: 30 * 60_000 };
 const UPLOAD_ATTEMPTS_MAX = 3;
@@ -51,7 +53,8 @@ async function revise(
 ): Promise<FileSet | undefined> {
   const { source, project } = delivery.mount;
   const previousId = previousIdOf(plan, delivery);
-  const tracked = source === '' ? undefined : await disk.trackedIn(plan.resolve(project.path), namesOf(delivery.set));
+  const tracked =
+    source === '' ? undefined : await disk.trackedIn(plan.resolve(project.path), filePathsIn(delivery.set));
   const marked = withMarks(delivery.set, (name) => tracked?.has(name) === true);
   if (idOfSet(marked) === previousId) return marked;
   const ask = (nodeId: string, message: Message): Promise<Message | undefined> =>
@@ -135,10 +138,9 @@ export async function findConflicts(
       );
       const { conflicts, databases } = answer?.unapplied ?? NOTHING_UNAPPLIED;
       const place = copies.length > 1 ? `On node ${hostname}: ` : '';
-      for (const text of describeUnapplied({ conflicts: [], databases }, folder)) warn(place + text);
-      return describeUnapplied({ conflicts, databases: [] }, folder).map(
-        (text) => `${place}${text} ${wayToKeep(delivery, conflicts[0] ?? '')}`,
-      );
+      if (databases.length > 0) warn(place + describeDatabases(databases, folder));
+      const [first] = conflicts;
+      return first === undefined ? [] : `${place}${describeConflicts(conflicts, folder)} ${wayToKeep(delivery, first)}`;
     });
   });
   return (await Promise.all(asked)).flat().map((message) => ({ kind: 'refused', message }));

@@ -3,10 +3,11 @@
 import {
   ancestorsOf,
   deepEqual,
+  filePathsIn,
   type FileSet,
   findSetProblem,
+  isWithinAny,
   parentOf,
-  pathWithin,
   type SentEntry,
   toFileSet,
 } from '@skep/objects';
@@ -76,17 +77,8 @@ export function computeFolderEdits(facts: FolderFacts): FolderEdits {
 
 /** A later checkout cannot tell of a file that it lacks whether Git tracked it, so the set records that. */
 export function withMarks(set: FileSet, isTracked: (name: string) => boolean): FileSet {
-  const names = namesOf(set);
+  const names = filePathsIn(set);
   return names.some(isTracked) ? { ...set, untracked: names.filter((name) => !isTracked(name)) } : set;
-}
-
-export function isWithinAny(paths: readonly string[], name: string): boolean {
-  return paths.some((one) => pathWithin(`/${one}`, `/${name}`) !== undefined);
-}
-
-/** Without the folders. */
-export function namesOf(set: Pick<FileSet, 'entries'> | undefined): readonly string[] {
-  return (set?.entries ?? []).flatMap(({ kind, path }) => (kind === 'folder' ? [] : path));
 }
 
 /**
@@ -112,7 +104,7 @@ function toSet(
 
 function trackedIn(set: FileSet | undefined): ReadonlySet<string> {
   const untracked = new Set(set?.untracked);
-  return new Set(set?.untracked ? namesOf(set).filter((name) => !untracked.has(name)) : []);
+  return new Set(set?.untracked ? filePathsIn(set).filter((name) => !untracked.has(name)) : []);
 }
 
 /** Files, links and empty folders. */

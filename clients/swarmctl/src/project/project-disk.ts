@@ -121,9 +121,9 @@ export class ProjectDisk {
     await this.check(source, isWritable);
     const top = fs.realpathSync(source);
     const found: Found[] = [];
-    const walk =
+    const walk: Iterable<Found> | AsyncIterable<Found> =
       kind === 'file' ? [{ path: '', kind, bytes: fs.statSync(top).size }] : this.walk(top, '', isWritable, skipped);
-    for await (const one of walk as AsyncIterable<Found>) {
+    for await (const one of walk) {
       const { path: name, bytes, reason } = one;
       if (reason === undefined) this.limit.add({ top, name, bytes, isFolder: one.kind === 'folder', isWritable });
       found.push(one);

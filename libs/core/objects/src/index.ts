@@ -454,6 +454,7 @@ export {
 } from './projects/project-mounts.ts';
 export {
   type FileSet,
+  filePathsIn,
   filesIn,
   FILL_RECORD_NAME,
   findSetProblem,
@@ -475,10 +476,11 @@ export {
   type FileEdit,
   type MergeInput,
   type Unapplied,
+  isWithinAny,
   NOTHING_UNAPPLIED,
   type PendingEdit,
 } from './projects/file-merge.ts';
-export { describeUnapplied, overwriteFlagsFor } from './projects/unapplied-edits.ts';
+export { describeConflicts, describeDatabases, namePaths, overwriteFlagsFor } from './projects/unapplied-edits.ts';
 export {
   authorOf,
   describeCommit,

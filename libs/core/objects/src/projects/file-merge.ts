@@ -119,7 +119,12 @@ export function computeMerge(input: MergeInput, found: ReadonlyMap<string, Conte
 }
 
 function isForced({ forced }: MergeInput, { path, isData }: FileEdit): boolean {
-  return forced.some((one) => one === path || (!isData && pathWithin(`/${one}`, `/${path}`) !== undefined));
+  return isData ? forced.includes(path) : isWithinAny(forced, path);
+}
+
+/** Whether the path is one of these, or lies below one. An empty one is the root. */
+export function isWithinAny(paths: readonly string[], path: string): boolean {
+  return paths.some((one) => pathWithin(`/${one}`, `/${path}`) !== undefined);
 }
 
 type Verdict = 'done' | 'safe' | 'forced' | 'conflict' | 'database';

@@ -50,6 +50,11 @@ export function filesIn({ entries }: FileSet): readonly SentFile[] {
   return entries.filter((entry) => entry.kind === 'file');
 }
 
+/** The paths of the files and links. */
+export function filePathsIn(set: Pick<FileSet, 'entries'> | undefined): readonly string[] {
+  return (set?.entries ?? []).flatMap(({ kind, path }) => (kind === 'folder' ? [] : path));
+}
+
 /** Empty for an entry of the root. */
 export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf('/')));

@@ -6,7 +6,8 @@ import { DockerError } from '@skep/docker-api/error';
 import { Interruption } from '@skep/helper-containers';
 import {
   deepEqual,
-  describeUnapplied,
+  describeConflicts,
+  describeDatabases,
   filesIn,
   filesKeyOf,
   folderOfVolume,
@@ -117,7 +118,8 @@ export class ProjectMounts implements MountHooks, Runnable {
         if (project.filesId === '') continue;
         const [set, forced] = [await this.store.read(project), await this.store.granted({ ...project, volume })];
         const unapplied = await this.volumes.compare({ ...project, volume, set, forced }, within);
-        if (unapplied) warnings.push(...describeUnapplied(unapplied, folderOfVolume(mount)));
+        if (unapplied?.conflicts.length) warnings.push(describeConflicts(unapplied.conflicts, folderOfVolume(mount)));
+        if (unapplied?.databases.length) warnings.push(describeDatabases(unapplied.databases, folderOfVolume(mount)));
       }
       return warnings;
     });

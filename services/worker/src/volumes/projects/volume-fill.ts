@@ -8,6 +8,7 @@ import {
   deepEqual,
   editsOf,
   type FileEdit,
+  filePathsIn,
   type FileSet,
   type MergeInput,
   NOTHING_UNAPPLIED,
@@ -55,8 +56,7 @@ export async function compareVolume(shell: Shell, { set, forced, clusterId }: Co
 
 /** The files and links that the project has put there. */
 export async function listVolume(shell: Shell, clusterId: string): Promise<readonly string[]> {
-  const entries = (await survey(shell, clusterId)).record?.entries ?? [];
-  return entries.flatMap(({ kind, path }) => (kind === 'folder' ? [] : path));
+  return filePathsIn((await survey(shell, clusterId)).record);
 }
 
 /**
