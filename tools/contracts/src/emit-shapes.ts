@@ -14,7 +14,7 @@ export function emitShapes(root: protobuf.Root): string {
     `/** Enum name -> member -> name on the wire. */\n`,
     `export const enums = {\n${entries(enums, emitEnum)}} as const satisfies Readonly<Record<string, EnumTable>>;\n\n`,
     `/** Message name -> its fields that need converting, or its union members. */\n`,
-    `export const messages: Readonly<Record<string, MessageShape>> = {\n${entries(messages, emitMessage)}};\n\n`,
+    `export const messages: Readonly<Record<string, MessageShape>> = {\n${getters(messages, emitMessage)}};\n\n`,
     `/** Service name -> its methods. */\n`,
     `export const services: Readonly<Record<string, ServiceShape>> = {\n${entries(services, emitService)}};\n`,
   ].join('');
@@ -22,6 +22,14 @@ export function emitShapes(root: protobuf.Root): string {
 
 function entries<T extends { readonly name: string }>(objects: readonly T[], emit: (object: T) => string): string {
   return objects.map((object) => `  ${object.name}: ${emit(object)},\n`).join('');
+}
+
+/** V8 compiles a getter at its first use, so a program spends neither time nor memory on entries that it never reads. */
+export function getters<T extends { readonly name: string }>(
+  objects: readonly T[],
+  emit: (object: T) => string,
+): string {
+  return objects.map((object) => `  get ${object.name}() { return ${emit(object)} as const; },\n`).join('');
 }
 
 function emitEnum(type: protobuf.Enum): string {

@@ -13,7 +13,7 @@ import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
-import { emitShapes } from './emit-shapes.ts';
+import { emitShapes, getters } from './emit-shapes.ts';
 import { emitTypes } from './emit-types.ts';
 import { findStale, type GeneratedFiles, writeGenerated } from './generated-files.ts';
 import { declarations } from './names.ts';
@@ -49,23 +49,18 @@ function generate(): GeneratedFiles {
 
 /** The messages and services alone: options and their definition only matter to this generator. */
 function emitDescriptor(parsed: protobuf.Root): string {
-  const nested = Object.fromEntries(
-    declarations(parsed).map((object) => [object.name, withoutOptions(object.toJSON())]),
-  );
-  const descriptor = { nested: { skep: { nested: { v1: { nested } } } } };
+  const nested = getters(declarations(parsed), (object) => withoutOptions(object.toJSON()));
   return (
     `/** The contract in protobufjs' JSON form. */\n` +
-    `export const descriptor = ${JSON.stringify(descriptor, null, 1)};\n`
+    `export const descriptor = { nested: { skep: { nested: { v1: { nested: {\n${nested}} } } } } };\n`
   );
 }
 
 /** Those of options.proto. */
 const OWN_OPTIONS = new Set(['(required)', '(served_as)']);
 
-function withoutOptions(value: unknown): unknown {
-  return JSON.parse(
-    JSON.stringify(value, (key, inner: unknown) => (OWN_OPTIONS.has(key) ? undefined : inner)),
-  ) as unknown;
+function withoutOptions(value: unknown): string {
+  return JSON.stringify(value, (key, inner: unknown) => (OWN_OPTIONS.has(key) ? undefined : inner));
 }
 
 const output = generate();
