@@ -1,10 +1,22 @@
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { connect, createServer } from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { runCommandLine } from '../../testing/captured-terminal.ts';
+import { FakeManager } from '../../testing/fake-manager.ts';
 import { KeptLogins } from './kept-logins.ts';
 import { startAsRoot } from './login.ts';
 import { withPortTunnel } from './port-tunnel.ts';
@@ -29,7 +41,7 @@ function installSsh(config = '', script = '') {
   const ssh = `#!/bin/sh
 cd ${directory}
 [ "$1" != -G ] || exec ${String(execSync('command -v ssh')).trim()} -F "$PWD/config" "$@"
-case "$*" in *' -O '*) exit 255 ;; esac
+case "$*" in *' -O forward '*) exec ln -s "\${8#*:}" "\${8%:*}" ;; *' -O '*) exit 255 ;; esac
 for last; do case $last in ControlPath=*) socket=\${last#*=} ;; esac; done
 [ -e "$socket" ] || echo login >> logins
 ${script}
@@ -161,5 +173,41 @@ describe('a login', { tags: 'ssh', timeout: 30_000 }, () => {
       expect(await fetchLength()).toBe(page.length);
       expect(loginCount()).toBe(2);
     });
+  });
+});
+
+describe('a later command', { tags: 'ssh' }, () => {
+  const sessionCount = () => readFileSync(`${directory}/sessions`, 'utf8').length;
+  const sockets = () => `${directory}/swarmctl-${process.getuid()}`;
+  const forwards = () => readdirSync(sockets()).filter((name) => name.includes('.'));
+
+  async function listerFor(user) {
+    installSsh('', 'echo >> sessions');
+    const manager = await FakeManager.start();
+    onTestFinished(() => manager.stop());
+    const host = manager.address.replace('unix://', `ssh://${user}@m1`);
+    return async () => expect((await runCommandLine(['--host', host, 'node', 'ls'])).out).toContain('node-1');
+  }
+
+  it('of root opens no session, unless the forwarded socket has failed', async () => {
+    const list = await listerFor('root');
+    await list();
+    await vi.waitFor(() => expect(forwards()).toHaveLength(1));
+    await list();
+    expect(sessionCount()).toBe(1);
+
+    const forward = `${sockets()}/${forwards()[0]}`;
+    rmSync(forward);
+    writeFileSync(forward, '');
+    await list();
+    expect(sessionCount()).toBe(2);
+    await vi.waitFor(() => expect(statSync(forward).isSocket()).toBe(true));
+  });
+
+  it('of another account asks for no forwarding', async () => {
+    const list = await listerFor('admin');
+    await list();
+    await list();
+    expect([sessionCount(), forwards()]).toEqual([2, []]);
   });
 });

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatSshAddress, type SshAddress } from './address.ts';
 import { RootProcess } from './root-process.ts';
-import { readSettings, timeoutOptions } from './settings.ts';
-import { findSharing, identifySocket, inTurn, retire } from './sharing.ts';
+import { readSettings, type SshSettings, timeoutOptions } from './settings.ts';
+import { findSharing, identifySocket, inTurn, retire, type Sharing } from './sharing.ts';
 
 /** A shared connection that is silent for this long has probably not survived a suspend or a change of network. */
 const SHARED_SILENCE_MS = 3_000;
@@ -25,6 +25,17 @@ export interface LoginOptions {
   readonly isUnattended?: boolean | undefined;
 }
 
+/** How `ssh` reaches an account. */
+export interface Account {
+  readonly settings: SshSettings;
+  readonly sharing: Sharing | undefined;
+}
+
+export async function readAccount(address: SshAddress): Promise<Account> {
+  const settings = await readSettings(address);
+  return { settings, sharing: await findSharing(address, settings) };
+}
+
 /**
  * Starts a program as root, over a shared login where possible. The program may be started more than once, so it must
  * change nothing before its first input, which only the returned process gets. Throws SshError.
@@ -33,9 +44,9 @@ export async function startAsRoot(
   address: SshAddress,
   program: readonly string[],
   { signal, onWait, onSpawn, onContact, isUnattended = false }: LoginOptions,
+  account?: Account,
 ): Promise<RootProcess> {
-  const settings = await readSettings(address);
-  const sharing = await findSharing(address, settings);
+  const { settings, sharing } = account ?? (await readAccount(address));
   const common = [...timeoutOptions(settings), ...(isUnattended ? ['BatchMode=yes'] : [])];
   const start = (options: readonly string[], silenceMs?: number): Promise<RootProcess> =>
     RootProcess.start(address, program, {

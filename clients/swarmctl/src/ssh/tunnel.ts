@@ -10,11 +10,11 @@ import { CliError } from '../cli/cli-error.ts';
 import { describeLastProblem } from '../client/absent-manager.ts';
 import { formatSshAddress, type SshAddress, sshTarget } from './address.ts';
 import type { KeptLogins } from './kept-logins.ts';
-import { type LoginOptions, startAsRoot } from './login.ts';
+import { type LoginOptions, readAccount, startAsRoot } from './login.ts';
 import { Relay, speaksFirst } from './relay.ts';
 import { LOGIN_TIMEOUT_MS, nodeProgram, SshError } from './root-process.ts';
-import { readSettings } from './settings.ts';
-import { control, findSharing, socketParents } from './sharing.ts';
+import { control, socketParents } from './sharing.ts';
+import { StandingForward } from './standing-forward.ts';
 
 const LOOK_PERIOD_MS = 20;
 /** A manager that takes longer than this to greet has stalled. */
@@ -106,10 +106,7 @@ function makeSocketDirectory(): string {
 
 async function dialAsRoot(there: FarEnd, options: DialOptions): Promise<Duplex> {
   const { address, socketPath } = there;
-  const relay = nodeProgram(RELAY_PROGRAM, socketPath, problemFileBeside(socketPath));
-  const stream =
-    (await options.kept?.dial(address, { path: socketPath }, options)) ??
-    (await startAsRoot(address, relay, options)).toStream();
+  const stream = await (options.kept?.dial(address, { path: socketPath }, options) ?? dialOnce(there, options));
   options.onLogin?.();
   if (!(await speaksFirst(addAbortSignal(options.signal, stream), GREETING_TIMEOUT_MS))) {
     throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
@@ -120,6 +117,17 @@ async function dialAsRoot(there: FarEnd, options: DialOptions): Promise<Duplex> 
     throw unreachable(there, describeLastProblem(greeting.subarray(1).toString().replace(/\.$/, '')));
   }
   stream.unshift(greeting);
+  return stream;
+}
+
+async function dialOnce({ address, socketPath }: FarEnd, options: DialOptions): Promise<Duplex> {
+  const account = await readAccount(address);
+  const standing = StandingForward.of(account, socketPath);
+  const forwarded = await standing?.dial(options);
+  if (forwarded !== undefined) return forwarded;
+  const relay = nodeProgram(RELAY_PROGRAM, socketPath, problemFileBeside(socketPath));
+  const stream = (await startAsRoot(address, relay, options, account)).toStream();
+  standing?.setUp();
   return stream;
 }
 
@@ -135,7 +143,7 @@ export async function dialForwarded(there: FarEnd, options: LoginOptions = {}): 
 async function forward(localPath: string, there: FarEnd, options: DialOptions): Promise<Closable> {
   const { signal } = options;
   const forwarding = ['-L', `${localPath}:${there.socketPath}`];
-  const sharing = await findSharing(there.address, await readSettings(there.address));
+  const { sharing } = await readAccount(there.address);
   let end = '';
   let close: () => void;
   if (sharing !== undefined && (await control(sharing, 'forward', ...forwarding))) {
