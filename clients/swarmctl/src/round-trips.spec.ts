@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { PassThrough } from 'node:stream';
-import { RpcChannel } from '@skep/adapter-grpc';
+import { LocalChannel } from '@skep/adapter-grpc/local';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { runCommandLine } from '../testing/captured-terminal.ts';
 import { FakeManager } from '../testing/fake-manager.ts';
 
 const NO_CHANGES = { services: [], networks: [], nodes: [], secrets: [], configs: [], volumes: [], waitingTasks: 0 };
-const realClient = Object.getOwnPropertyDescriptor(RpcChannel.prototype, 'client').value;
+const realClient = Object.getOwnPropertyDescriptor(LocalChannel.prototype, 'client').value;
 
 let manager;
 let directory;
@@ -70,7 +70,7 @@ beforeEach(async () => {
     beginDeploy: () => ({}),
     advanceDeploy: () => ({}),
   };
-  vi.spyOn(RpcChannel.prototype, 'client').mockImplementation(function (service) {
+  vi.spyOn(LocalChannel.prototype, 'client').mockImplementation(function (service) {
     const methods = Object.entries(realClient.call(this, service)).map(([name, real]) => [
       name,
       // A slow machine renews a deploy's lease, for which nothing waits.

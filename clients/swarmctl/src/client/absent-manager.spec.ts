@@ -1,4 +1,5 @@
 import { rm, writeFile } from 'node:fs/promises';
+import { callsSocketBeside } from '@skep/adapter-grpc/local';
 import { problemFileBeside } from '@skep/base';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
@@ -19,7 +20,7 @@ it.each([
     manager.localNode = { getLocalStatus: async () => status };
     if (worker !== undefined) await manager.listenAsWorker();
     const socketPath = manager.address.replace('unix://', '');
-    await rm(socketPath);
+    for (const socket of [socketPath, callsSocketBeside(socketPath)]) await rm(socket);
     if (problem !== '') await writeFile(problemFileBeside(socketPath), problem);
     const { code, err } = await runCommandLine(['status'], { environment: { SKEP_HOST: manager.address } });
     expect({ code, err }).toEqual({ code: 4, err: expect.stringContaining(advice) });

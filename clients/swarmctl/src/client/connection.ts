@@ -115,6 +115,10 @@ export async function withConnection<T>(
     return withChannel(host.channel, endpoint, use).finally(() => host.close());
   }
   const socketPath = socketPathOf(address);
+  const { callsSocketBeside, LocalChannel } = await import('@skep/adapter-grpc/local');
+  // The gRPC socket is alone if it is forwarded or mounted, or its process is of the previous release.
+  const takesCalls = (await connectRefusal(callsSocketBeside(socketPath))) === undefined;
+  if (takesCalls) return withChannel(new LocalChannel(socketPath), endpoint, use);
   const refusal = await connectRefusal(socketPath);
   if (refusal === undefined) return withSocket(socketPath, endpoint, use);
   const worker = siblingSocket(address, 'worker');
@@ -156,7 +160,7 @@ async function withSocket<T>(
 }
 
 async function withChannel<T>(
-  channel: RpcChannel,
+  channel: Pick<RpcChannel, 'client' | 'close'>,
   { address, context, onStaleRead }: ManagerEndpoint,
   use: (connection: Connection) => Promise<T>,
   failover?: Failover,

@@ -1,4 +1,4 @@
-import { Metadata, type ServerDuplexStream } from '@grpc/grpc-js';
+import type { ServerDuplexStream } from '@grpc/grpc-js';
 import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/contracts';
 import { type Authorise, type CallContext, type Caller, RpcError } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
@@ -6,6 +6,7 @@ import { resolveForwardedCaller } from './caller.ts';
 import { decodeRequest, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { CALLS_RUNNING_MAX, EXCHANGE_BYTES_MAX, MESSAGE_SIZE_BYTES_MAX } from './limits.ts';
+import { MessageSocket } from './message-socket.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
 import { statusNumber } from './rpc-error.ts';
 import {
@@ -13,6 +14,7 @@ import {
   type CallEnvironment,
   directCaller,
   failureOf,
+  LOCAL_CALLER,
   reasonOf,
   remoteAddressOf,
   retiredRoot,
@@ -26,21 +28,20 @@ export interface ExchangedMethod {
   readonly authorise: Authorise;
 }
 
-/** Makes what grpc-js calls for each stream of calls.proto's `Exchange`. `find` looks a method up by its path. */
-export function exchangeHandler(
+type ExchangeStream = ServerDuplexStream<Buffer, Buffer> | MessageSocket;
+
+/** Serves a stream with the messages of calls.proto's `Exchange`. `find` looks a method up by its path. */
+export function serveExchange(
+  stream: ExchangeStream,
   find: (path: string) => ExchangedMethod | undefined,
   environment: CallEnvironment,
-): (stream: ServerDuplexStream<Buffer, Buffer>) => void {
-  return (stream) => {
-    // Tells the caller at once that it was let in.
-    stream.sendMetadata(new Metadata());
-    void new CallExchange(stream, find, environment).run();
-  };
+): void {
+  void new CallExchange(stream, find, environment).run();
 }
 
 /** The calls of one stream. Each is its own: one that fails or takes long touches no other. */
 class CallExchange {
-  private readonly stream: ServerDuplexStream<Buffer, Buffer>;
+  private readonly stream: ExchangeStream;
   private readonly find: (path: string) => ExchangedMethod | undefined;
   private readonly environment: CallEnvironment;
   private readonly caller: Caller;
@@ -56,15 +57,16 @@ class CallExchange {
   private wake: () => void = () => undefined;
 
   constructor(
-    stream: ServerDuplexStream<Buffer, Buffer>,
+    stream: ExchangeStream,
     find: (path: string) => ExchangedMethod | undefined,
     environment: CallEnvironment,
   ) {
     this.stream = stream;
     this.find = find;
     this.environment = environment;
-    ({ caller: this.caller, isRetired: this.isRetired } = directCaller(stream, environment));
-    this.remoteAddress = remoteAddressOf(stream, environment);
+    const isPlain = stream instanceof MessageSocket;
+    ({ caller: this.caller, isRetired: this.isRetired } = isPlain ? LOCAL_CALLER : directCaller(stream, environment));
+    this.remoteAddress = isPlain ? 'local' : remoteAddressOf(stream, environment);
     const convert = (bytes: Buffer) => decodeRequest('ExchangeRequest', bytes);
     this.requests = new MessageReader<ExchangeRequest>(stream, convert, () => undefined);
     this.output = new MessageWriter(stream, (message) => encode('ExchangeResponse', message));

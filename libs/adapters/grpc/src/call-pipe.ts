@@ -1,17 +1,24 @@
-import { type ClientDuplexStream, Metadata, type StatusObject, status as GrpcStatus } from '@grpc/grpc-js';
+import type { Readable, Writable } from 'node:stream';
 import type { Answer, Call, ExchangeRequest, ExchangeResponse } from '@skep/contracts';
-import { mustExist } from '@skep/base';
 import { RpcError, type UnaryCallOptions } from '@skep/ports';
 import { takeUpTo } from './bounded-batch.ts';
-import type { CallTarget } from './call-target.ts';
 import { forwardedCallerOf } from './caller.ts';
 import { decode, encode } from './codec.ts';
-import { type Method, methodsOf } from './contract.ts';
+import type { Method } from './contract.ts';
 import { CALLS_OUTSTANDING_MAX, EXCHANGE_BYTES_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { fromReportedFailure, trailersOf } from './rpc-error.ts';
+import { codeOfStatus, fromReportedFailure } from './rpc-error.ts';
 
-const EXCHANGE = mustExist(methodsOf('Calls')[0], 'method Exchange');
+/** Carries encoded messages both ways. It reports a failure by `emit('error')`, as grpc-js does. */
+type PipeStream = Readable & Writable & { cancel(): void };
+
+interface PipeTarget {
+  /** What errors name the peer. */
+  readonly address: string;
+  open(): PipeStream;
+  /** The failure of the calls that still wait when the peer ends the stream. */
+  ended(): RpcError;
+}
 
 /** A larger request goes on its own, so that it does not block what comes behind it. */
 export const PIPED_REQUEST_BYTES_MAX = EXCHANGE_BYTES_MAX;
@@ -21,10 +28,10 @@ export const PIPED_REQUEST_BYTES_MAX = EXCHANGE_BYTES_MAX;
  * again when it was lost. What is called in one turn of the event loop leaves in one message.
  */
 export class CallPipe {
-  private readonly target: CallTarget;
+  private readonly target: PipeTarget;
   private exchange: Exchange | undefined;
 
-  constructor(target: CallTarget) {
+  constructor(target: PipeTarget) {
     this.target = target;
   }
 
@@ -49,8 +56,8 @@ interface Waiting {
 }
 
 class Exchange {
-  private readonly target: CallTarget;
-  private readonly stream: ClientDuplexStream<Buffer, Buffer>;
+  private readonly target: PipeTarget;
+  private readonly stream: PipeStream;
   private readonly output: MessageWriter<ExchangeRequest>;
   private readonly onEnd: (exchange: Exchange) => void;
   private readonly waiting = new Map<number, Waiting>();
@@ -60,19 +67,14 @@ class Exchange {
   private flushing = false;
   private ending = false;
 
-  constructor(target: CallTarget, onEnd: (exchange: Exchange) => void) {
-    const { path, requestSerialize, responseDeserialize } = EXCHANGE.definition;
+  constructor(target: PipeTarget, onEnd: (exchange: Exchange) => void) {
     this.target = target;
     this.onEnd = onEnd;
-    const client = target.current();
-    this.stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, new Metadata(), {});
+    this.stream = target.open();
     this.output = new MessageWriter(this.stream, (message) => encode('ExchangeRequest', message));
     const convert = (bytes: Buffer) => decode('ExchangeResponse', bytes);
     const answers = new MessageReader<ExchangeResponse>(this.stream, convert, () => this.stream.cancel());
     this.stream.on('error', (error) => this.finish(fromReportedFailure(error, target.address)));
-    this.stream.on('status', ({ code }: StatusObject) => {
-      if (code === GrpcStatus.OK) this.finish(undefined);
-    });
     void this.read(answers);
   }
 
@@ -149,6 +151,7 @@ class Exchange {
   private async read(responses: AsyncIterable<ExchangeResponse>): Promise<void> {
     try {
       for await (const { answers } of responses) for (const answer of answers) this.take(answer);
+      this.finish(this.target.ended());
     } catch (error) {
       this.finish(error instanceof RpcError ? error : new RpcError('internal', 'The response stream failed.'));
       this.stream.cancel();
@@ -162,14 +165,13 @@ class Exchange {
       waiting?.resolve(Buffer.from(response.buffer, response.byteOffset, response.byteLength));
       return;
     }
-    const { code, message: details, notLeader = false, unanswered = false, usageError = false } = failure;
-    const metadata = trailersOf({ notLeader, isUnanswered: unanswered, isUsageError: usageError });
-    waiting?.reject(fromReportedFailure({ code, details, metadata }, this.target.address));
+    const { code, message, notLeader = false, unanswered = false, usageError = false } = failure;
+    const flags = { notLeader, isUnanswered: unanswered, isUsageError: usageError };
+    waiting?.reject(new RpcError(codeOfStatus(code), message, flags));
   }
 
-  private finish(failure: RpcError | undefined): void {
+  private finish(reason: RpcError): void {
     this.onEnd(this);
-    const reason = failure ?? new RpcError('unavailable', `${this.target.address} has ended the stream of calls.`);
     this.output.fail(reason);
     for (const id of [...this.waiting.keys()]) this.settle(id)?.reject(reason);
   }

@@ -1,4 +1,4 @@
-import { Metadata } from '@grpc/grpc-js';
+import type { Metadata } from '@grpc/grpc-js';
 import { assertNever } from '@skep/base';
 import { type CallContext, type Caller, type CertificateSubject, RpcError } from '@skep/ports';
 
@@ -52,11 +52,11 @@ export function forwardedCallerOf(context: CallContext): string {
 }
 
 /** The metadata with which a manager forwards a call. Refuses a call that was already forwarded. */
-export function forwardingMetadata(context: CallContext): Metadata {
-  const metadata = new Metadata();
-  metadata.set(FORWARDED_CALLER, forwardedCallerOf(context));
-  metadata.set(FORWARDED_HOPS, '1');
-  return metadata;
+export function forwardingHeaders(context: CallContext): readonly (readonly [string, string])[] {
+  return [
+    [FORWARDED_CALLER, forwardedCallerOf(context)],
+    [FORWARDED_HOPS, '1'],
+  ];
 }
 
 /** The caller a request speaks for, and the manager that passed it on. */

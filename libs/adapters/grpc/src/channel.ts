@@ -8,9 +8,9 @@ import {
 import { assert } from '@skep/base';
 import { type RpcClient, RpcError, timeoutSignal } from '@skep/ports';
 import { tuneBulkWindows } from './bulk-windows.ts';
-import { CallPipe } from './call-pipe.ts';
+import type { CallPipe } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
-import { buildClient } from './client.ts';
+import { buildClient, grpcPipe } from './client.ts';
 import { type ChannelCredentials, channelCredentials, MANAGER_SERVER_NAME, NodeCredentials } from './credentials.ts';
 import {
   CONNECT_TIMEOUT_MS,
@@ -87,7 +87,7 @@ export class RpcChannel {
     this.options = options;
     this.keepConnected = options.keepConnected ?? true;
     this.link = this.openLink();
-    this.pipe = options.pipelined === false ? undefined : new CallPipe(this.target());
+    this.pipe = options.pipelined === false ? undefined : grpcPipe(this.target());
     this.endCredentialUpdates =
       options.credentials instanceof NodeCredentials
         ? options.credentials.onUpdate(() => {

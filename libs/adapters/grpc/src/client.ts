@@ -1,5 +1,5 @@
 import { type CallOptions, Metadata, type StatusObject, status as GrpcStatus } from '@grpc/grpc-js';
-import { messageOf } from '@skep/base';
+import { mustExist } from '@skep/base';
 import {
   type DuplexStream,
   type RequestStream,
@@ -7,17 +7,27 @@ import {
   type StreamCallOptions,
   type UnaryCallOptions,
 } from '@skep/ports';
-import { type CallPipe, PIPED_REQUEST_BYTES_MAX } from './call-pipe.ts';
+import { CallPipe, PIPED_REQUEST_BYTES_MAX } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
-import { forwardingMetadata } from './caller.ts';
-import { decode, encode } from './codec.ts';
+import { forwardingHeaders } from './caller.ts';
+import { decodeResponse, encode } from './codec.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { fromReportedFailure } from './rpc-error.ts';
+import { fromReportedFailure, refuseAborted } from './rpc-error.ts';
 
 /** Makes the methods of a service; RpcChannel gives them their types. With a pipe, calls of one answer go there. */
 export function buildClient(serviceName: string, target: CallTarget, pipe: CallPipe | undefined): unknown {
   return Object.fromEntries(methodsOf(serviceName).map((method) => [method.name, buildCall(method, target, pipe)]));
+}
+
+/** A pipe whose streams are calls of calls.proto's `Exchange`. */
+export function grpcPipe(target: CallTarget): CallPipe {
+  const { path, requestSerialize, responseDeserialize } = mustExist(methodsOf('Calls')[0], 'Exchange').definition;
+  return new CallPipe({
+    address: target.address,
+    open: () => target.current().makeBidiStreamRequest(path, requestSerialize, responseDeserialize, new Metadata(), {}),
+    ended: () => new RpcError('unavailable', `${target.address} has ended the stream of calls.`),
+  });
 }
 
 function buildCall(method: Method, target: CallTarget, pipe: CallPipe | undefined): unknown {
@@ -163,29 +173,14 @@ function callDuplex(method: Method, target: CallTarget, options: StreamCallOptio
   };
 }
 
-function decodeResponse(method: Method, bytes: Buffer): unknown {
-  try {
-    return decode(method.shape.response, bytes);
-  } catch (unfit) {
-    throw unfitResponse(method, unfit);
-  }
-}
-
-/** A response that breaks the contract is the server's mistake, not an argument of ours. */
-function unfitResponse(method: Method, cause: unknown): RpcError {
-  return new RpcError('internal', `The response to ${method.name} is not valid: ${messageOf(cause)}`, { cause });
-}
-
 function endedByServer(target: CallTarget): RpcError {
   return new RpcError('aborted', `${target.address} has ended the stream: nothing more can be sent.`);
 }
 
 function metadataOf(options: StreamCallOptions): Metadata {
-  return options.forward === undefined ? new Metadata() : forwardingMetadata(options.forward);
-}
-
-function refuseAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw new RpcError('cancelled', 'The call was cancelled before it began.');
+  const metadata = new Metadata();
+  for (const [name, value] of options.forward ? forwardingHeaders(options.forward) : []) metadata.set(name, value);
+  return metadata;
 }
 
 /** Cancels the call when the signal aborts. What it returns ends that, so that long-lived signals hold no calls. */

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { assert, mustExist } from '@skep/base';
+import { assert, messageOf, mustExist } from '@skep/base';
 import { descriptor, enums, type FieldShape, messages } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import { type PbfReader, PbfWriter } from 'pbf';
 import { codecRuntime, CountingReader, type EnumTables } from './codec-runtime.ts';
 import { type FieldPlan, generateFields, generateUnion, scalarTypes } from './codec-source.ts';
+import type { Method } from './contract.ts';
 import { REQUEST_ENTRIES_MAX } from './limits.ts';
 import { SharedRuns } from './shared-runs.ts';
 
@@ -79,6 +80,15 @@ export function decodeRequest(messageName: string, bytes: Uint8Array): unknown {
   return decode(messageName, bytes, REQUEST_ENTRIES_MAX);
 }
 
+/** As `decode`, but a response that breaks the contract is the server's mistake, not an argument of ours. */
+export function decodeResponse(method: Method, bytes: Uint8Array): unknown {
+  try {
+    return decode(method.shape.response, bytes);
+  } catch (cause) {
+    throw new RpcError('internal', `The response to ${method.name} is not valid: ${messageOf(cause)}`, { cause });
+  }
+}
+
 /**
  * Messages of which the leader puts the same object into what it sends to many nodes: their bytes are kept for as long
  * as the object is. It must not be changed afterwards, as nothing that is shared may be.
@@ -110,16 +120,26 @@ function codecOf(name: string): MessageCodec {
   const known = codecs.get(name);
   if (known !== undefined) return known;
   assert(messages[name] !== undefined, `message ${name} is not part of the contract`);
-  const compiled = (): MessageCodec => {
-    const made = compile(name);
-    return SHARED.has(name) ? { ...made, write: writeOnce(made) } : made;
-  };
   const codec: MessageCodec = {
-    write: (value, target) => Object.assign(codec, compiled()).write(value, target),
-    read: (reader, end) => Object.assign(codec, compiled()).read(reader, end),
+    write: (value, target) => compileInPlace(name).write(value, target),
+    read: (reader, end) => compileInPlace(name).read(reader, end),
   };
   codecs.set(name, codec);
   return codec;
+}
+
+function compileInPlace(name: string): MessageCodec {
+  const made = compile(name);
+  return Object.assign(codecOf(name), made, SHARED.has(name) && { write: writeOnce(made) });
+}
+
+/** Compiles these messages and all that they contain, ahead of their first use. */
+export function compileCodecs(names: readonly string[]): void {
+  const reached = new Set(names);
+  for (const name of reached) {
+    compileInPlace(name);
+    for (const { type } of Object.values(DESCRIBED[name]?.fields ?? {})) if (type in messages) reached.add(type);
+  }
 }
 
 function compile(name: string): MessageCodec {

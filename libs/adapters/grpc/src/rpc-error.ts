@@ -1,43 +1,36 @@
-import { Metadata, status as GrpcStatus } from '@grpc/grpc-js';
+import type { Metadata } from '@grpc/grpc-js';
 import { RpcError, type RpcErrorCode } from '@skep/ports';
 
+/** gRPC's status codes. They are not taken from grpc-js, which a LocalChannel does not load. */
 const STATUS_BY_CODE = {
-  'invalid-argument': GrpcStatus.INVALID_ARGUMENT,
-  'not-found': GrpcStatus.NOT_FOUND,
-  'already-exists': GrpcStatus.ALREADY_EXISTS,
-  aborted: GrpcStatus.ABORTED,
-  'out-of-range': GrpcStatus.OUT_OF_RANGE,
-  'failed-precondition': GrpcStatus.FAILED_PRECONDITION,
-  unavailable: GrpcStatus.UNAVAILABLE,
-  'permission-denied': GrpcStatus.PERMISSION_DENIED,
-  unauthenticated: GrpcStatus.UNAUTHENTICATED,
-  'deadline-exceeded': GrpcStatus.DEADLINE_EXCEEDED,
-  cancelled: GrpcStatus.CANCELLED,
-  'resource-exhausted': GrpcStatus.RESOURCE_EXHAUSTED,
-  unimplemented: GrpcStatus.UNIMPLEMENTED,
-  internal: GrpcStatus.INTERNAL,
-  unknown: GrpcStatus.UNKNOWN,
-} as const satisfies Record<RpcErrorCode, GrpcStatus>;
+  'invalid-argument': 3,
+  'not-found': 5,
+  'already-exists': 6,
+  aborted: 10,
+  'out-of-range': 11,
+  'failed-precondition': 9,
+  unavailable: 14,
+  'permission-denied': 7,
+  unauthenticated: 16,
+  'deadline-exceeded': 4,
+  cancelled: 1,
+  'resource-exhausted': 8,
+  unimplemented: 12,
+  internal: 13,
+  unknown: 2,
+} as const satisfies Record<RpcErrorCode, number>;
 
 const CODE_BY_STATUS: ReadonlyMap<number, RpcErrorCode> = new Map(
   Object.entries(STATUS_BY_CODE).map(([code, status]) => [status, code as RpcErrorCode]),
 );
 
-/** Trailers that carry the flags of an RpcError. */
-const NOT_LEADER = 'skep-not-leader';
-const UNANSWERED = 'skep-unanswered';
-const NODE_REMOVED = 'skep-node-removed';
-const USAGE_ERROR = 'skep-usage-error';
-
-/** The trailers of a failed call. */
-export function trailersOf({ notLeader, isUnanswered, isNodeRemoved, isUsageError }: Partial<RpcError>): Metadata {
-  const trailers = new Metadata();
-  if (notLeader) trailers.set(NOT_LEADER, '1');
-  if (isUnanswered) trailers.set(UNANSWERED, '1');
-  if (isNodeRemoved) trailers.set(NODE_REMOVED, '1');
-  if (isUsageError) trailers.set(USAGE_ERROR, '1');
-  return trailers;
-}
+/** The trailers that carry the flags of an RpcError. */
+export const FLAG_TRAILERS = [
+  ['notLeader', 'skep-not-leader'],
+  ['isUnanswered', 'skep-unanswered'],
+  ['isNodeRemoved', 'skep-node-removed'],
+  ['isUsageError', 'skep-usage-error'],
+] as const;
 
 /** The number that stands for the code on the wire. */
 export function statusNumber(code: RpcErrorCode): number {
@@ -45,7 +38,7 @@ export function statusNumber(code: RpcErrorCode): number {
 }
 
 /** The code of a status number; one that has no word here (data loss) is `unknown`. */
-function codeOfStatus(status: number): RpcErrorCode {
+export function codeOfStatus(status: number): RpcErrorCode {
   return CODE_BY_STATUS.get(status) ?? 'unknown';
 }
 
@@ -54,7 +47,7 @@ interface ReportedFailure {
   readonly code?: unknown;
   readonly details?: unknown;
   readonly message?: unknown;
-  readonly metadata?: unknown;
+  readonly metadata?: Metadata;
 }
 
 /** Turns a failure reported by grpc-js into an RpcError. `where` (an address) is named when nobody there answered. */
@@ -63,17 +56,14 @@ export function fromReportedFailure(failure: unknown, where: string): RpcError {
   const reported = failure as ReportedFailure;
   const code = typeof reported.code === 'number' ? codeOfStatus(reported.code) : 'unknown';
   const details = typeof reported.details === 'string' ? reported.details : String(reported.message ?? failure);
-  const { metadata } = reported;
-  const hasTrailer = (name: string): boolean => metadata instanceof Metadata && metadata.get(name).length > 0;
+  const flags = FLAG_TRAILERS.map(([flag, name]) => [flag, reported.metadata?.get(name)[0] !== undefined] as const);
   const isInterrupted = code === 'unavailable' && INTERRUPTION.test(details);
   const unanswered = connectionMessage(code, details, where);
   return new RpcError(code, unanswered ?? details, {
     cause: failure,
-    notLeader: hasTrailer(NOT_LEADER),
-    isUnanswered: unanswered !== undefined || hasTrailer(UNANSWERED),
+    ...Object.fromEntries(flags),
+    ...(unanswered !== undefined && { isUnanswered: true }),
     isInterrupted,
-    isNodeRemoved: hasTrailer(NODE_REMOVED),
-    isUsageError: hasTrailer(USAGE_ERROR),
   });
 }
 
@@ -96,4 +86,8 @@ function connectionMessage(code: RpcErrorCode, details: string, where: string): 
     return `The connection to ${where} was lost: ${details}.`;
   }
   return undefined;
+}
+
+export function refuseAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw new RpcError('cancelled', 'The call was cancelled before it began.');
 }

@@ -15,7 +15,7 @@ import { decode, decodeRequest, encode } from './codec.ts';
 import type { Method } from './contract.ts';
 import { ERROR_LENGTH_MAX } from './limits.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
-import { statusNumber, trailersOf } from './rpc-error.ts';
+import { FLAG_TRAILERS, statusNumber } from './rpc-error.ts';
 
 /** What the calls of one listener have in common. */
 export interface CallEnvironment {
@@ -62,13 +62,13 @@ class StatusError extends Error {
   override readonly name = 'StatusError';
   readonly code: number;
   readonly details: string;
-  readonly metadata: Metadata;
+  readonly metadata = new Metadata();
 
   constructor(error: RpcError) {
     super(error.message);
     this.code = statusNumber(error.code);
     this.details = error.message;
-    this.metadata = trailersOf(error);
+    for (const [flag, name] of FLAG_TRAILERS) if (error[flag]) this.metadata.set(name, '1');
   }
 }
 
@@ -209,12 +209,19 @@ export function remoteAddressOf(grpcCall: Pick<AnyCall, 'getPeer'>, environment:
   return environment.local ? 'local' : grpcCall.getPeer();
 }
 
-/** Who is at the other end of the connection. `isRetired` tells later whether a node's root has been retired since. */
+/** Who is at the other end of a connection. `isRetired` tells later whether a node's root has been retired since. */
+interface DirectCaller {
+  readonly caller: Caller;
+  readonly isRetired?: () => boolean;
+}
+
+export const LOCAL_CALLER: DirectCaller = { caller: { kind: 'local' } };
+
 export function directCaller(
   grpcCall: Pick<AnyCall, 'getAuthContext' | 'getPeer'>,
   environment: CallEnvironment,
-): { readonly caller: Caller; readonly isRetired?: () => boolean } {
-  if (environment.local) return { caller: { kind: 'local' } };
+): DirectCaller {
+  if (environment.local) return LOCAL_CALLER;
   // Absent unless the certificate hangs on one of our roots, retired ones included, and is valid now.
   const certificate = grpcCall.getAuthContext().sslPeerCertificate;
   if (certificate === undefined) return { caller: { kind: 'anonymous' } };

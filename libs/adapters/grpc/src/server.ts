@@ -1,13 +1,16 @@
 import {
   ServerCredentials as GrpcServerCredentials,
+  Metadata,
   Server,
+  type ServerDuplexStream,
   type ServiceDefinition,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
 import { type Authorise, type CallContext, type Logger, RpcError, type RpcHandlers } from '@skep/ports';
 import { tuneBulkWindows } from './bulk-windows.ts';
-import { type ExchangedMethod, exchangeHandler } from './call-exchange.ts';
+import { type ExchangedMethod, serveExchange } from './call-exchange.ts';
+import { CallsListener } from './calls-listener.ts';
 import { type Method, methodsOf } from './contract.ts';
 import { type NodeCredentials, serverCredentials } from './credentials.ts';
 import {
@@ -20,7 +23,7 @@ import {
 import { NodeTrust } from './node-trust.ts';
 import { type AnyHandler, type CallEnvironment, type RunningCall, toGrpcHandler } from './server-call.ts';
 import { createStandardServices, type StandardServices } from './standard-services.ts';
-import { prepareSocket, type SocketPlacement } from './unix-socket.ts';
+import { callsSocketBeside, prepareSocket, type SocketPlacement } from './unix-socket.ts';
 
 /** Time for connections that were cut off to close. */
 const CLOSE_TIMEOUT_MS = 1_000;
@@ -100,17 +103,23 @@ export class RpcServer {
         if (isNarrowed) for (const call of [...environment.running]) call.checkRoot?.();
       }),
     );
-    return this.start(listener, address, serverCredentials(credentials));
+    return this.start(listener, () => listener.bind(address, serverCredentials(credentials)));
   }
 
-  /** Listens on a unix socket, mode 0600; whoever can open it is `local`. A stale socket file is replaced. */
+  /**
+   * Listens on a unix socket, and for LocalChannels on one beside it. Both have mode 0600, and whoever can open them is
+   * `local`. A stale socket file is replaced.
+   */
   async listenUnix(socketPath: string): Promise<RpcListener> {
     const placement = await prepareSocket(socketPath);
     const listener = new GrpcListener(
       this.environment({ local: true, clusterId: () => undefined, admitsNode: () => false }),
       placement,
     );
-    return this.start(listener, `unix:${placement.bindPath}`, GrpcServerCredentials.createInsecure());
+    return this.start(listener, async () => {
+      await listener.bind(`unix:${placement.bindPath}`, GrpcServerCredentials.createInsecure());
+      await listener.bindCalls(callsSocketBeside(socketPath));
+    });
   }
 
   /**
@@ -140,17 +149,13 @@ export class RpcServer {
     return { logger, mapError, ...identification, messageSizeBytesMax, running: new Set() };
   }
 
-  private async start(
-    listener: GrpcListener,
-    address: string,
-    credentials: GrpcServerCredentials,
-  ): Promise<RpcListener> {
+  private async start(listener: GrpcListener, bind: () => Promise<void>): Promise<RpcListener> {
     for (const service of this.added.values()) listener.serve(service);
     this.standard?.addTo(listener.server);
     listener.onStopped.push(() => this.listeners.delete(listener));
     this.listeners.add(listener);
     try {
-      await listener.bind(address, credentials);
+      await bind();
     } catch (error) {
       await listener.stop(0);
       throw error;
@@ -167,6 +172,7 @@ class GrpcListener implements RpcListener {
   private readonly placement: SocketPlacement | undefined;
   /** What calls on a shared stream may reach, by path. */
   private readonly exchanged = new Map<string, ExchangedMethod>();
+  private calls: CallsListener | undefined;
 
   constructor(environment: CallEnvironment, placement: SocketPlacement | undefined) {
     const { messageSizeBytesMax } = environment;
@@ -181,7 +187,11 @@ class GrpcListener implements RpcListener {
       'grpc.max_concurrent_streams': CALLS_RUNNING_MAX,
       'grpc.enable_channelz': 0,
     });
-    const exchange = exchangeHandler((path) => this.exchanged.get(path), environment);
+    const exchange = (stream: ServerDuplexStream<Buffer, Buffer>): void => {
+      // Tells the caller at once that it was let in.
+      stream.sendMetadata(new Metadata());
+      serveExchange(stream, (path) => this.exchanged.get(path), environment);
+    };
     this.server.addService(definitionOf(methodsOf('Calls')), { exchange });
   }
 
@@ -212,16 +222,22 @@ class GrpcListener implements RpcListener {
     }
   }
 
+  async bindCalls(socketPath: string): Promise<void> {
+    this.calls = new CallsListener(await prepareSocket(socketPath), (stream) =>
+      serveExchange(stream, (path) => this.exchanged.get(path), this.environment),
+    );
+    await this.calls.listen();
+  }
+
   async stop(graceMs: number): Promise<void> {
     for (const callback of this.onStopped) callback();
-    const finished = new Promise<void>((resolve) => {
-      this.server.tryShutdown(() => resolve());
-    });
+    const finished = Promise.all([new Promise((resolve) => this.server.tryShutdown(resolve)), this.calls?.drain()]);
     const stopping = new RpcError('unavailable', 'The server is stopping.');
     for (const call of [...this.environment.running]) if (call.isStream) call.controller.abort(stopping);
     await waitAtMost(finished, graceMs);
     this.abortAll(this.environment.running, stopping);
     this.server.forceShutdown();
+    await this.calls?.close();
     // A connection to an address that the machine has lost never confirms its end.
     await waitAtMost(finished, CLOSE_TIMEOUT_MS);
     await this.placement?.remove();
@@ -232,7 +248,7 @@ class GrpcListener implements RpcListener {
   }
 }
 
-async function waitAtMost(work: Promise<void>, timeoutMs: number): Promise<void> {
+async function waitAtMost(work: Promise<unknown>, timeoutMs: number): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, timeoutMs);

@@ -48,7 +48,7 @@ describe('a unix socket', () => {
     expect(await ask()).toBe('local local');
     expect(statSync(socketPath).mode & 0o777).toBe(0o600);
     expect(statSync(path.dirname(socketPath)).mode & 0o777).toBe(0o700);
-    expect(readdirSync(path.dirname(socketPath))).toEqual(['manager.sock']);
+    expect(readdirSync(path.dirname(socketPath))).toEqual(['manager-calls.sock', 'manager.sock']);
     await server.stop(1_000);
     expect(readdirSync(path.dirname(socketPath))).toEqual([]);
   });

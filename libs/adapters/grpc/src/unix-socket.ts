@@ -90,3 +90,8 @@ export function isServed(socketPath: string): Promise<boolean> {
 export function taskSocketBeside(managerSocketPath: string): string {
   return `${managerSocketPath.replace(/\.sock$/, '')}-tasks.sock`;
 }
+
+/** Where a process with this gRPC socket takes the calls of LocalChannels. */
+export function callsSocketBeside(socketPath: string): string {
+  return `${socketPath.replace(/\.sock$/, '')}-calls.sock`;
+}

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
-import { RpcChannel } from '@skep/adapter-grpc';
+import { LocalChannel } from '@skep/adapter-grpc/local';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
@@ -90,8 +90,8 @@ describe('stack deploy', () => {
       listRevisions: async () => ({ revisions: [revision] }),
       createService: () => Promise.reject(new RpcError('failed-precondition', 'Not\nnow.')),
     };
-    const client = Object.getOwnPropertyDescriptor(RpcChannel.prototype, 'client').value;
-    const spy = vi.spyOn(RpcChannel.prototype, 'client').mockImplementation(function (service) {
+    const client = Object.getOwnPropertyDescriptor(LocalChannel.prototype, 'client').value;
+    const spy = vi.spyOn(LocalChannel.prototype, 'client').mockImplementation(function (service) {
       return { ...client.call(this, service), ...stubs };
     });
     onTestFinished(() => spy.mockRestore());
