@@ -87,6 +87,8 @@ umask 022
 mkdir -p "$root/usr/lib" "$units" "$root/usr/bin" "$root/etc/skep"
 rm -rf "$library.new" "$library.old"
 cp -R "$release" "$library.new"
+# Without its snapshot, swarmctl only starts more slowly.
+[ -n "$root" ] || "$library.new/bin/skep-save-snapshot" || true
 if [ -e "$library" ]; then mv "$library" "$library.old"; fi
 mv "$library.new" "$library"
 rm -rf "$library.old"

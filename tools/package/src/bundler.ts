@@ -1,8 +1,10 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
-import { ROOT } from './checkout.ts';
+import { DEPLOY, ROOT } from './checkout.ts';
+
+const METAFILES = path.join(DEPLOY, 'dist', 'metafiles');
 
 /** Nest loads these packages if they are installed. The programs use none of them. */
 const UNUSED_PACKAGES = [
@@ -75,8 +77,15 @@ export async function bundle(entry: string, output: BuildOptions): Promise<strin
     logLevel: 'error',
     external: UNUSED_PACKAGES,
     metafile: true,
+    // V8 keeps the source in memory. Names and short lines are kept for stack traces.
+    minifyWhitespace: true,
+    minifySyntax: true,
+    lineLimit: 200,
   });
   for (const written of Object.keys(metafile.outputs)) escapeToAscii(path.resolve(ROOT, written));
+  // Tests look up in it which source files a bundle has.
+  mkdirSync(METAFILES, { recursive: true });
+  writeFileSync(path.join(METAFILES, `${entry.replaceAll('/', '-')}.json`), JSON.stringify(metafile.outputs));
   return Object.keys(metafile.inputs);
 }
 

@@ -6,7 +6,7 @@ import { DEPLOY, MANIFEST, ROOT } from './checkout.ts';
 import { bundleDashboard } from './dashboard.ts';
 import { addNode } from './node-runtime.ts';
 import { thirdPartyNotices } from './notices.ts';
-import { bundleSwarmctl } from './swarmctl.ts';
+import { addSnapshot, bundleSwarmctl, START_FROM_SNAPSHOT } from './swarmctl.ts';
 
 interface Program {
   /** The bundle, relative to programs/. */
@@ -27,7 +27,7 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
 /**
  * Replaces `release` with the bundled programs and the Node.js that runs this build.
  *
- *   bin/          a start script for each program, and node
+ *   bin/          a start script for each program, node, and swarmctl's snapshot with the script that makes it
  *   programs/     the bundles, which are the same on every platform
  *   bpf/          the worker's accelerator, compiled if clang is installed
  *   package.json  the version that the programs report, and how the npm package starts them
@@ -50,6 +50,7 @@ export async function buildRelease(release: string): Promise<void> {
   cpSync(path.join(ROOT, 'LICENSE'), path.join(next, 'LICENSE'));
   writeFileSync(path.join(next, 'LICENSE.third-party'), `${thirdPartyNotices(inputs)}\n`);
   addNode(process.execPath, next);
+  addSnapshot(next);
   rmSync(release, { recursive: true, force: true });
   renameSync(next, release);
 }
@@ -91,5 +92,6 @@ function addAccelerator(folder: string): void {
 
 function startScript({ file, nodeOptions }: Program): string {
   const command = ['exec "$here/node"', ...nodeOptions, `"$here/../programs/${file}"`, '"$@"'];
-  return `#!/bin/sh\nscript=$(readlink -f "$0")\nhere=\${script%/*}\n${command.join(' ')}\n`;
+  const quicker = file.startsWith('swarmctl/') ? START_FROM_SNAPSHOT : '';
+  return `#!/bin/sh\nscript=$(readlink -f "$0")\nhere=\${script%/*}\n${quicker}${command.join(' ')}\n`;
 }

@@ -2,10 +2,12 @@ import { chmodSync, cpSync, type Dirent, readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { RELEASE } from './checkout.ts';
 import { addNode } from './node-runtime.ts';
+import { SNAPSHOT } from './swarmctl.ts';
 
 /** Copies the release that "npm run build" made, with another Node.js binary in it. */
 export function stageRelease(destination: string, node: string): void {
-  cpSync(RELEASE, destination, { recursive: true, filter: (file) => file !== path.join(RELEASE, 'bin', 'node') });
+  const ofThisMachine = ['node', SNAPSHOT].map((name) => path.join(RELEASE, 'bin', name));
+  cpSync(RELEASE, destination, { recursive: true, filter: (file) => !ofThisMachine.includes(file) });
   addNode(node, destination);
 }
 

@@ -1,7 +1,7 @@
-// What the released programs load, and swarmctl's code cache. Benchmarks measure what that is worth.
+// What the released programs load, and swarmctl's snapshot and code cache. Benchmarks measure what that is worth.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { EngineClient, eventually, LabCluster } from '@skep/testing';
+import { CURRENT_RELEASE, EngineClient, eventually, LabCluster, mustRunCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { modulesRun } from './loaded-code.ts';
 
@@ -29,7 +29,7 @@ describe('swarmctl', () => {
     return { packages: found(/.*node_modules\/((?:@[^/]+\/)?[^/]+)/), commands: found(/\/commands\/(.+)\.js$/) };
   }
 
-  const PACKAGES = ['@grpc/grpc-js', '@js-sdsl/ordered-map', 'commander', 'croner', 'pbf'];
+  const PACKAGES = ['commander', 'croner', 'pbf'];
 
   it('loads neither gRPC nor any cluster command for its help', async () => {
     expect(await loadedBy(['--help'])).toEqual({
@@ -38,7 +38,7 @@ describe('swarmctl', () => {
     });
   });
 
-  it('loads one command and the gRPC client to list services', async () => {
+  it('loads one command and no gRPC to list services', async () => {
     expect(await loadedBy(['service', 'ls'])).toEqual({
       packages: PACKAGES,
       commands: ['completion', 'service/service', 'service/service-ls', 'version'],
@@ -50,11 +50,27 @@ describe('swarmctl', () => {
     expect(packages).toEqual(PACKAGES);
   });
 
+  it('starts from its snapshot wherever the release is, and keeps no random number from making it', async () => {
+    const [release, XDG_CACHE_HOME] = [newDirectory(), newDirectory()];
+    await mustRunCommand(['cp', '-R', `${CURRENT_RELEASE}/.`, release]);
+    writeFileSync(`${release}/package.json`, '{ "version": "9.9.9" }');
+    rmSync(`${release}/programs/swarmctl`, { recursive: true });
+    const run = (...args: string[]) =>
+      mustRunCommand([`${release}/bin/swarmctl`, ...args], { env: { XDG_CACHE_HOME } });
+    expect(await run('--version')).toBe('9.9.9\n');
+    const create = ['--host', `unix://${cluster.node('m1').socketPath}`, 'service', 'create', '-d', '--replicas', '0'];
+    expect(await run(...create, '--no-resolve-image', 'app:1')).not.toBe(
+      await run(...create, '--no-resolve-image', 'app:1'),
+    );
+  });
+
   it('rewrites its code cache only for a new command, or when the cache is damaged', async () => {
     const XDG_CACHE_HOME = newDirectory();
+    const SKEP_HOST = `unix://${cluster.node('m1').socketPath}`;
+    const withoutSnapshot = [`${CURRENT_RELEASE}/bin/node`, `${CURRENT_RELEASE}/programs/swarmctl/main.cjs`];
     const file = () => `${XDG_CACHE_HOME}/skep/${readdirSync(`${XDG_CACHE_HOME}/skep`).join()}`;
     const run = async (...args: string[]) => ({
-      output: await cluster.mustSwarmctl(args, undefined, { XDG_CACHE_HOME }),
+      output: await mustRunCommand([...withoutSnapshot, ...args], { env: { XDG_CACHE_HOME, SKEP_HOST } }),
       inode: statSync(file()).ino,
     });
     const first = await run('node', 'ls', '--quiet');
