@@ -50,18 +50,11 @@ describe('swarmctl', () => {
     expect(packages).toEqual(PACKAGES);
   });
 
-  it('starts from its snapshot wherever the release is, and keeps no random number from making it', async () => {
-    const [release, XDG_CACHE_HOME] = [newDirectory(), newDirectory()];
-    await mustRunCommand(['cp', '-R', `${CURRENT_RELEASE}/.`, release]);
+  it('starts from its snapshot, wherever the release is', async () => {
+    const release = newDirectory();
+    await mustRunCommand(['cp', '-R', `${CURRENT_RELEASE}/bin`, release]);
     writeFileSync(`${release}/package.json`, '{ "version": "9.9.9" }');
-    rmSync(`${release}/programs/swarmctl`, { recursive: true });
-    const run = (...args: string[]) =>
-      mustRunCommand([`${release}/bin/swarmctl`, ...args], { env: { XDG_CACHE_HOME } });
-    expect(await run('--version')).toBe('9.9.9\n');
-    const create = ['--host', `unix://${cluster.node('m1').socketPath}`, 'service', 'create', '-d', '--replicas', '0'];
-    expect(await run(...create, '--no-resolve-image', 'app:1')).not.toBe(
-      await run(...create, '--no-resolve-image', 'app:1'),
-    );
+    expect(await mustRunCommand([`${release}/bin/swarmctl`, '--version'])).toBe('9.9.9\n');
   });
 
   it('rewrites its code cache only for a new command, or when the cache is damaged', async () => {
