@@ -1,7 +1,7 @@
 // Builds what later files of the release suite need, in the processor time that earlier ones leave while they wait.
 // Usage: build-ahead.ts RUN_DIRECTORY
 import { setPriority } from 'node:os';
-import { cachedRelease, canBuild, PREVIOUS_RELEASE } from './compatibility/releases.ts';
+import { cachedRelease, canBuild, PREVIOUS_RELEASE } from '@skep/testing/releases';
 import { buildPackages } from './package-builds.ts';
 
 const NICENESS = 10;

@@ -10,7 +10,7 @@ import { createProject, describeProject, PROJECT_LEVEL } from './recorded-projec
 import { createSeries, measureEarlierStep, SERIES_LEVEL } from './recorded-series.ts';
 import { createStack, describeStack, REPOSITORY, STACK_LEVEL } from './recorded-stack.ts';
 import { createUser, swarmctlOfUser, USER_LEVEL } from './recorded-user.ts';
-import { buildRelease, recordingsOf, RELEASES } from './releases.ts';
+import { buildRelease, recordingsOf, RELEASES } from '@skep/testing/releases';
 import { readSurface } from './surface.ts';
 import { createWorkload, describeNodes, describeWorkload, EARLY_SNAPSHOTS, TIMEOUT_MS } from './workload.ts';
 

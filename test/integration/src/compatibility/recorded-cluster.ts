@@ -1,6 +1,6 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { buildTestImage, ClusterNode, Lab, mustRunCommand, releasedProgram } from '@skep/testing';
-import { recordingsOf, type Release } from './releases.ts';
+import { recordingsOf, type Release } from '@skep/testing/releases';
 import { BACKUP_ENVIRONMENT, type Swarmctl, TIMEOUT_MS } from './workload.ts';
 
 /** State directories contain addresses, and a lab's subnet varies, so each host gets a fixed second address. */

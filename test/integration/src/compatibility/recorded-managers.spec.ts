@@ -4,7 +4,7 @@ import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { CURRENT_RELEASE, eventually } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster, unpackState } from './recorded-cluster.ts';
-import { recordingsOf, RELEASES } from './releases.ts';
+import { recordingsOf, RELEASES } from '@skep/testing/releases';
 import { describeNodes, describeWorkload, TIMEOUT_MS } from './workload.ts';
 
 let cluster: RecordedCluster;

@@ -33,7 +33,7 @@ import {
 import { readSeries, SERIES_LEVEL } from './recorded-series.ts';
 import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
 import { swarmctlOfUser, USER, USER_LEVEL } from './recorded-user.ts';
-import { recordingsOf, RELEASES } from './releases.ts';
+import { recordingsOf, RELEASES } from '@skep/testing/releases';
 import {
   CONFIG,
   describeNodes,

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
 import { build, importBase } from '../layered-images.ts';
 import { expectNoLostRequest } from '../losses.ts';
-import { cachedRelease, needsHistory, PREVIOUS_RELEASE } from './releases.ts';
+import { cachedRelease, needsHistory, PREVIOUS_RELEASE } from '@skep/testing/releases';
 import {
   BACKUP_ENVIRONMENT,
   CONFIG,

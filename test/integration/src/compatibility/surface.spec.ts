@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { recordingsOf, RELEASES, ROOT } from './releases.ts';
+import { recordingsOf, RELEASES, ROOT } from '@skep/testing/releases';
 import { readSurface } from './surface.ts';
 
 const KINDS = 'rpc field enum command alias argument flag variable yaml metric label'.split(' ');

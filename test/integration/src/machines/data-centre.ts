@@ -7,7 +7,7 @@ import {
   mustRunCommand,
   nodeBinary,
 } from '@skep/testing';
-import { cachedRelease, type Release, ROOT } from '../compatibility/releases.ts';
+import { cachedRelease, type Release, ROOT } from '@skep/testing/releases';
 import { PrivateNetwork, SuiteMachine } from '../suite-machine.ts';
 import { suiteRoot } from '../suite-root.ts';
 

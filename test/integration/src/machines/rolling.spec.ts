@@ -1,7 +1,7 @@
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { PREVIOUS_RELEASE as OLD } from '../compatibility/releases.ts';
+import { PREVIOUS_RELEASE as OLD } from '@skep/testing/releases';
 import type { SuiteMachine } from '../suite-machine.ts';
 import { countLogins, DataCentre, IMAGE } from './data-centre.ts';
 

@@ -1,15 +1,10 @@
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { mustExist } from '@skep/base';
-import {
-  findOnPath,
-  LAB_CACHE,
-  mustRunCommand,
-  runCommand,
-  type SkipOptions,
-  skipUnless,
-  withFileLock,
-} from '@skep/testing';
+import { mustRunCommand, runCommand } from '../lab/command.ts';
+import { LAB_CACHE } from '../lab/debian-suite.ts';
+import { withFileLock } from '../lab/file-lock.ts';
+import { findOnPath } from '../lab/lab-requirements.ts';
+import { type SkipOptions, skipUnless } from '../test-outcomes.ts';
 
 export const ROOT = path.resolve(import.meta.dirname, '../../../..');
 
@@ -64,7 +59,7 @@ export const RELEASES: readonly Release[] = [
 ];
 
 /** The only release that a running cluster can be upgraded from. */
-export const PREVIOUS_RELEASE = mustExist(RELEASES.at(-1), 'a release');
+export const PREVIOUS_RELEASE = RELEASES.at(-1) as Release;
 
 /** The directory with what record.ts has recorded from a release's programs. */
 export function recordingsOf({ name }: Release): string {
