@@ -3,7 +3,7 @@ import { parseBenchOptions } from './bench-options.ts';
 
 describe('the options of a benchmark', () => {
   it('mean the whole of it when there are none', () => {
-    expect(parseBenchOptions([])).toEqual({ rounds: 7, seconds: 2, updates: 100, drains: 20 });
+    expect(parseBenchOptions([])).toEqual({ rounds: 7, slowRounds: 3, seconds: 2, updates: 100, drains: 20 });
   });
 
   it('say how much of it is run', () => {

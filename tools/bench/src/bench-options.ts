@@ -1,9 +1,10 @@
 import { parseArgs } from 'node:util';
 
-/** How much of a benchmark of the network is run. Each takes those numbers that it has a use for. */
+/** How much of a benchmark is run. Each takes those numbers that it has a use for. */
 export interface BenchOptions {
-  /** Rounds of `network` and `laptop`. */
   readonly rounds: number;
+  /** Rounds of what takes long: three, unless `rounds` is less. */
+  readonly slowRounds: number;
   /** Length of one measurement of `network`. */
   readonly seconds: number;
   /** Rolling updates of `rollouts`. */
@@ -19,8 +20,10 @@ export function parseBenchOptions(words: readonly string[]): BenchOptions {
     args: [...words],
     options: { rounds: number, seconds: number, updates: number, drains: number },
   });
+  const rounds = countOf('rounds', values.rounds ?? '7', 1);
   return {
-    rounds: countOf('rounds', values.rounds ?? '7', 1),
+    rounds,
+    slowRounds: Math.min(rounds, 3),
     seconds: countOf('seconds', values.seconds ?? '2', 1),
     updates: countOf('updates', values.updates ?? '100', 1),
     drains: countOf('drains', values.drains ?? '20', 1),

@@ -1,64 +1,79 @@
-import { fileURLToPath } from 'node:url';
-import { CURRENT_RELEASE, Lab, mustRunCommand } from '@skep/testing';
-import { median } from './latency.ts';
-import { startManagerNode } from './manager-node.ts';
-import { SwarmPeer } from './swarm.ts';
+import { buildTestImage, mustRunCommand } from '@skep/testing';
+import type { BenchOptions } from './bench-options.ts';
+import { eachOf, withContest } from './contest.ts';
+import { dockerOn, type Orchestrator, releaseOn } from './orchestrators.ts';
+import { quietServices, writeStack } from './stack-file.ts';
+import { Table } from './table.ts';
+import { turns, warmUp } from './turns.ts';
 
-const SERVICES = 10;
-const WARM_UP_ROUNDS = 3;
-const ROUNDS = 21;
-const NODE = `${CURRENT_RELEASE}/bin/node`;
-const NPM_LAUNCHER = fileURLToPath(new URL('../../../deploy/npm/swarmctl.mjs', import.meta.url));
-const LIST = ['service', 'ls'];
-const CREATE = ['service', 'create', '--detach', '--no-resolve-image', '--replicas', '0', '--name'];
+/** The stack `shop` runs. Further stacks of its size fill the cluster, with tasks that fit on no node. */
+const STACK_SIZE = 5;
+const SERVICES = 500;
+/** They leave the cluster as they found it. */
+const COMMANDS = [
+  'service ls',
+  'service ps shop_app0',
+  'service inspect shop_app0',
+  'service logs --tail 5 shop_app0',
+  'service create -d --no-resolve-image --replicas 0 --name new app:1',
+  'service update -d --label-add a=b new',
+  'service rm new',
+  'stack ls',
+  'stack ps shop',
+  'node ls',
+];
 
-/** The time from starting a command until it has exited, beside an empty Node.js and Docker's client on a Swarm. */
-export async function benchCli(): Promise<void> {
-  console.log(`\nCommand line: a cluster of one node with ${SERVICES} services, median of ${ROUNDS} rounds`);
-  const hosts = ['skep', 'swarm'].map((name) => ({ name, engine: true }));
-  const lab = await Lab.create({ name: 'bench-cli', hosts });
-  try {
-    const { swarmctl } = await startManagerNode(lab.host('skep'));
-    (await SwarmPeer.start([lab.host('swarm')], 1)).close();
-    const docker = ['docker', '--host', `unix://${lab.host('swarm').dockerSocket}`];
-    for (let index = 0; index < SERVICES; index += 1) {
-      for (const client of [swarmctl, docker]) await mustRunCommand([...client, ...CREATE, `app-${index}`, 'app:1']);
-    }
-    const commands = {
-      'node -e 0': [NODE, '-e', '0'],
-      'swarmctl service ls': [...swarmctl, ...LIST],
-      'swarmctl service ls (npm)': [NODE, NPM_LAUNCHER, ...swarmctl.slice(1), ...LIST],
-      'swarmctl service ls, no cache': ['env', 'NODE_DISABLE_COMPILE_CACHE=1', ...swarmctl, ...LIST],
-      'docker service ls': [...docker, ...LIST],
-      'swarmctl service create': [...swarmctl, ...CREATE, 'new', 'app:1'],
-      'swarmctl service rm': [...swarmctl, 'service', 'rm', 'new'],
-      'docker service create': [...docker, ...CREATE, 'new', 'app:1'],
-      'docker service rm': [...docker, 'service', 'rm', 'new'],
-      'swarmctl --help': [...swarmctl, '--help'],
-    };
-    // A code cache of its own, which the warm-up fills.
-    const medians = await timeInTurns(commands, { XDG_CACHE_HOME: lab.host('skep').directory });
-    for (const [name, ms] of medians) {
-      const ratio = ms / (medians.get('node -e 0') ?? Number.NaN);
-      console.log(`  ${name.padEnd(30)} ${ms.toFixed(0).padStart(4)} ms   ${ratio.toFixed(2)} x node -e 0`);
-    }
-  } finally {
-    await lab.destroy();
+interface Client {
+  readonly name: string;
+  readonly words: readonly string[];
+}
+
+/** The time from starting a command on a node until it has exited. */
+export async function benchCli({ rounds, slowRounds }: BenchOptions): Promise<void> {
+  const image = await buildTestImage();
+  await withContest({ images: [image], nodeCount: 1 }, async ({ systems }) => {
+    await eachOf(systems, (system) => system.run(...writeStack(system, quietServices(STACK_SIZE, image.reference))));
+    const [current] = systems;
+    const clients = systems.map(({ name, client }) => ({ name, words: client }));
+    const node = { name: '`node -e 0`', words: [`${releaseOn(current.leader)}/bin/node`, '-e', '0'] };
+    console.log(`\n## Command line\n\nOne node with ${STACK_SIZE} services, median of ${3 * rounds} rounds.`);
+    await race(new Table([...clients, node]), [...clients, node], ['service ls'], 3 * rounds);
+
+    const all = [...clients, { name: '`docker` on Skep', words: dockerOn(current) }];
+    console.log(`\nMedian of ${slowRounds} rounds.`);
+    await race(new Table(all, clients.slice(1)), all, COMMANDS, slowRounds);
+    await eachOf(systems, fill);
+    console.log(`\nThe same with ${SERVICES} services.`);
+    await race(new Table(all, clients.slice(1)), all, COMMANDS, slowRounds);
+  });
+}
+
+async function fill({ dockerApi }: Orchestrator): Promise<void> {
+  for (let index = STACK_SIZE; index < SERVICES; index += 1) {
+    const stack = `stack${Math.floor(index / STACK_SIZE)}`;
+    await dockerApi.json('POST', '/services/create', {
+      Name: `${stack}_app${index}`,
+      Labels: { 'com.docker.stack.namespace': stack },
+      TaskTemplate: { ContainerSpec: { Image: 'app:1' }, Placement: { Constraints: ['node.labels.absent==true'] } },
+    });
   }
 }
 
-/** Each round runs every command once, so that a change in the machine's speed affects them all. */
-async function timeInTurns(
-  commands: Readonly<Record<string, readonly string[]>>,
-  env: Readonly<Record<string, string>>,
-): Promise<Map<string, number>> {
-  const runs = Object.entries(commands).map(([name, argv]) => ({ name, argv, timesMs: [] as number[] }));
-  for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1) {
-    for (const { argv, timesMs } of runs) {
+async function race(
+  table: Table,
+  clients: readonly Client[],
+  commands: readonly string[],
+  rounds: number,
+): Promise<void> {
+  const run = ({ words }: Client, command: string): Promise<string> =>
+    mustRunCommand([...words, ...command.split(' ')]);
+  await warmUp(clients.flatMap((client) => commands.map((command) => () => run(client, command))));
+  for (const [client] of turns(clients, rounds)) {
+    for (const command of commands) {
       const startedAtMs = performance.now();
-      await mustRunCommand(argv, { env });
-      if (round >= 0) timesMs.push(performance.now() - startedAtMs);
+      await run(client, command);
+      table.add(`\`${command.split(' ', 2).join(' ')}\``, client, performance.now() - startedAtMs, 'ms');
     }
   }
-  return new Map(runs.map(({ name, timesMs }) => [name, median(timesMs)]));
+  console.log(table.toString());
 }

@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
-import { dirname } from 'node:path';
 import { eventually, LabCluster, pause } from '@skep/testing';
 import { measureLoad, median, quantile } from './latency.ts';
+import { enginePid } from './orchestrators.ts';
 import { processorTimeMs } from './processor-time.ts';
 import { EngineCalls, SwarmPeer } from './swarm.ts';
 
@@ -31,10 +30,9 @@ export async function benchDockerLists(): Promise<void> {
     spareWorkerCount: 1,
   });
   const [manager, { host }] = [cluster.node('m1'), cluster.node('w1')];
-  const enginePid = Number(readFileSync(`${dirname(host.dockerSocket)}/docker.pid`, 'utf8'));
   const sides: readonly Side[] = [
     { name: 'skep', pid: manager.process.pid, calls: new EngineCalls(manager.dockerApiSocketPath, CLIENTS + 1) },
-    { name: 'swarm', pid: enginePid, calls: new EngineCalls(host.dockerSocket, CLIENTS + 1) },
+    { name: 'swarm', pid: enginePid(host), calls: new EngineCalls(host.dockerSocket, CLIENTS + 1) },
   ];
   try {
     (await SwarmPeer.start([host], 1)).close();

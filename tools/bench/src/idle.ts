@@ -1,89 +1,79 @@
-import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { buildTestImage, eventually, Lab, type LabHost, mustRunCommand, pause } from '@skep/testing';
-import { median } from './latency.ts';
-import { type ManagerNode, startManagerNode } from './manager-node.ts';
+import { buildTestImage, eventually, type LabHost, pause } from '@skep/testing';
+import { eachOf, waitForContainers, withContest } from './contest.ts';
+import { enginePid, type Orchestrator, Skep } from './orchestrators.ts';
 import { type ProcessUsage, sumUsage, usageOfTree } from './process-usage.ts';
-import { SwarmPeer } from './swarm.ts';
+import { Table } from './table.ts';
 
-const REPLICAS = 10;
-/** V8 and Go return the memory of a burst of work only after two or three minutes. */
-const SETTLE_MS = 180_000;
-/** As in deploy/prometheus/prometheus.yml. */
-const SCRAPE_PERIOD_MS = 15_000;
-/** Two minutes, so that everything that runs once a minute is counted twice. */
-const PERIODS = 8;
+const CONTAINERS = 30;
+/** Memory is read after both spans, because V8 and Go return that of a burst of work only after about three minutes. */
+const REST_MS = 90_000;
+const MEASURE_MS = 120_000;
 const TIMEOUT_MS = 60_000;
 
-/** The memory and CPU time of an idle manager node, beside a Docker Swarm manager and an engine in no cluster. */
+/** The CPU time and memory of idle manager nodes, with child processes. The systems rest side by side. */
 export async function benchIdle(): Promise<void> {
-  console.log('\nIdle: a cluster of one manager node, including child processes');
+  console.log(
+    `\n## Idle nodes\n\nThree managers. The leader and one follower are empty, and one runs ${CONTAINERS} containers.`,
+  );
   const image = await buildTestImage();
-  const hosts = ['skep', 'swarm', 'bare'].map((name) => ({ name, engine: true }));
-  const lab = await Lab.create({ name: 'bench-idle', hosts, images: [image] });
-  try {
-    const node = await startManagerNode(lab.host('skep'));
-    (await SwarmPeer.start([lab.host('swarm')], 1)).close();
-    const pids = {
-      manager: node.managerPid,
-      worker: node.workerPid,
-      "Skep's engine": enginePid(lab.host('skep')),
-      'Swarm with its engine': enginePid(lab.host('swarm')),
-      'engine in no cluster': enginePid(lab.host('bare')),
-    };
-    await measure('no services', pids, () => Promise.resolve());
-
-    const create = ['service', 'create', '--quiet', '--no-resolve-image', '--replicas', String(REPLICAS)];
-    for (const client of [node.swarmctl, ['docker', '--host', `unix://${lab.host('swarm').dockerSocket}`]]) {
-      await mustRunCommand([...client, ...create, '--name', 'web', image.reference], { timeoutMs: TIMEOUT_MS });
+  await withContest({ images: [image], nodeCount: 3 }, async ({ systems }) => {
+    await eachOf(systems, async (system) => {
+      // Swarm's nodes all have this machine's name, but each lists its own ID.
+      const { Swarm } = await system.last.engine.json<{ Swarm: { NodeID: string } }>('GET', '/info');
+      const constraint = Swarm.NodeID === '' ? `node.hostname==${system.last.name}` : `node.id==${Swarm.NodeID}`;
+      await system.createOverlay('apps');
+      const flags = [`--replicas=${CONTAINERS}`, '--network=apps', `--constraint=${constraint}`];
+      await system.createService('web', ...flags, image.reference);
+      await waitForContainers([system.last.engine], CONTAINERS);
+    });
+    await pause(REST_MS);
+    const earlier = await sample(systems);
+    await pause(MEASURE_MS);
+    const later = await sample(systems);
+    const table = new Table(systems);
+    for (const system of systems) {
+      const [leader, follower, loaded] = system.hosts.map((host) => usageBetween(earlier.get(host), later.get(host)));
+      if (leader === undefined || follower === undefined || loaded === undefined) throw new Error('a node is missing');
+      const add = (row: string, value: number, unit: string): void => table.add(row, system, value, unit);
+      if (system instanceof Skep) {
+        add("Share of a core: the leader's node", leader.percent, '%');
+        add("Share of a core: a follower's node", follower.percent, '%');
+        add("PSS of a follower's node", follower.pssMb, 'MB');
+        add('PSS for each container', (loaded.pssMb - follower.pssMb) / CONTAINERS, 'MB');
+      }
+      add("With the engine, share of a core: the leader's node", leader.totalPercent, '%');
+      add("With the engine, share of a core: a follower's node", follower.totalPercent, '%');
+      add(
+        `With the engine, share of a core: a follower's node with ${CONTAINERS} containers`,
+        loaded.totalPercent,
+        '%',
+      );
+      // All hosts run the same files of the engine, which makes its PSS too small.
+      add("With the engine, RSS of a follower's node", follower.totalRssMb, 'MB');
     }
-    for (let count = 0; count < REPLICAS; count += 1) await lab.host('bare').engine.run({ image: image.reference });
-    await scrape(lab.host('skep'), node);
-    await measure(`${REPLICAS} replicas, and Skep's metrics are scraped`, pids, () => scrape(lab.host('skep'), node));
-  } finally {
-    await lab.destroy();
-  }
-}
-
-/** Prints the median memory and the mean CPU share of each process tree. */
-async function measure(
-  title: string,
-  pids: Readonly<Record<string, number>>,
-  eachPeriod: () => Promise<void>,
-): Promise<void> {
-  await pause(SETTLE_MS);
-  const startedAtMs = performance.now();
-  const samples = [await sample(pids)];
-  for (let period = 0; period < PERIODS; period += 1) {
-    await Promise.all([eachPeriod(), pause(SCRAPE_PERIOD_MS)]);
-    samples.push(await sample(pids));
-  }
-  const elapsedMs = performance.now() - startedAtMs;
-  console.log(`  ${title}`);
-  for (const names of [['manager', 'worker'], ...Object.keys(pids).map((name) => [name])]) {
-    const series = samples.map((usages) => sumUsage(names.flatMap((name) => usages.get(name) ?? [])));
-    const megabytes = (key: keyof ProcessUsage): string =>
-      (median(series.map((usage) => usage[key])) / 1e6).toFixed(0).padStart(4);
-    const share = ((series.at(-1)?.cpuMs ?? 0) - (series[0]?.cpuMs ?? 0)) / elapsedMs;
-    const resident = `RSS ${megabytes('rssBytes')} MB   PSS ${megabytes('pssBytes')} MB`;
-    const memory = `${resident}   anonymous ${megabytes('anonymousBytes')} MB`;
-    console.log(`    ${names.join(' and ').padEnd(22)} ${memory}   ${(share * 100).toFixed(2)}% of a core`);
-  }
-}
-
-/** Tries again when a child ends while it is read, so that its time is counted exactly once. */
-function sample(pids: Readonly<Record<string, number>>): Promise<Map<string, ProcessUsage>> {
-  return eventually(() => new Map(Object.entries(pids).map(([name, pid]) => [name, usageOfTree(pid)])), {
-    timeoutMs: TIMEOUT_MS,
-    what: 'all processes can be read',
+    console.log(table.toString());
   });
 }
 
-async function scrape(host: LabHost, node: ManagerNode): Promise<void> {
-  for (const url of node.metricsUrls) await mustRunCommand([...host.enterCommand, 'busybox', 'wget', '-qO-', url]);
+type NodeUsage = Readonly<Record<'own' | 'total', ProcessUsage>>;
+type Figures = Readonly<Record<'percent' | 'pssMb' | 'totalPercent' | 'totalRssMb', number>>;
+
+function usageBetween(earlier?: NodeUsage, later?: NodeUsage): Figures | undefined {
+  if (earlier === undefined || later === undefined) return undefined;
+  return {
+    percent: (100 * (later.own.cpuMs - earlier.own.cpuMs)) / MEASURE_MS,
+    pssMb: later.own.pssBytes / 1e6,
+    totalPercent: (100 * (later.total.cpuMs - earlier.total.cpuMs)) / MEASURE_MS,
+    totalRssMb: later.total.rssBytes / 1e6,
+  };
 }
 
-/** containerd is the daemon's child. Containers and their shims are not. */
-function enginePid(host: LabHost): number {
-  return Number(readFileSync(`${dirname(host.dockerSocket)}/docker.pid`, 'utf8'));
+/** Tries again when a child ends while it is read, so that its time is counted exactly once. */
+function sample(systems: readonly Orchestrator[]): Promise<Map<LabHost, NodeUsage>> {
+  const read = (system: Orchestrator): [LabHost, NodeUsage][] =>
+    system.hosts.map((host) => {
+      const own = sumUsage(system.pidsOn(host).map(usageOfTree));
+      return [host, { own, total: sumUsage([own, usageOfTree(enginePid(host))]) }];
+    });
+  return eventually(() => new Map(systems.flatMap(read)), { timeoutMs: TIMEOUT_MS, what: 'all processes can be read' });
 }

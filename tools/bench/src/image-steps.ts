@@ -5,7 +5,7 @@ import { BASE_IMAGE, generateTar } from './base-image.ts';
 import { ContainerStarts } from './container-starts.ts';
 import { type Rival, TRANSFER_TIMEOUT_MS } from './image-rivals.ts';
 import { waitForQuiet } from './quiet.ts';
-import { waitForContainers } from './shared-engines.ts';
+import { waitForContainers } from './contest.ts';
 
 const SERVICE = 'app';
 const REPLICA_LABEL = 'bench=replica';

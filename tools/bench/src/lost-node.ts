@@ -1,49 +1,37 @@
-import { buildTestImage, chosenEngine, eventually } from '@skep/testing';
-import { waitForContainers, waitForNodes, withSharedEngines } from './shared-engines.ts';
-import { printTimings, takeTurns, timeStarts } from './turns.ts';
+import { buildTestImage } from '@skep/testing';
+import type { BenchOptions } from './bench-options.ts';
+import { eachOf, waitForContainers, withContest } from './contest.ts';
+import { Table } from './table.ts';
+import { timeStarts } from './turns.ts';
 
-const SERVICE = 'web';
 const REPLICAS_PER_NODE = 2;
-const ROUNDS = 3;
-const LOST_HOST = 'w3';
-const TIMEOUT_MS = 120_000;
+const REPLICAS = 3 * REPLICAS_PER_NODE;
 
-/** How long Skep and Docker Swarm take to replace the replicas of a worker that is cut off, with default settings. */
-export async function benchLostNode(): Promise<void> {
-  console.log(`
-Lost node: ${REPLICAS_PER_NODE} replicas on each of three ${chosenEngine()} engines, median of ${ROUNDS} rounds
-  Default settings, on an overlay. The node is a worker in both systems, and every engine has the image.
-  From cutting the node's link until its replicas have started on the others, and until they are reported as running.`);
+/** How long it takes to replace the replicas of a worker that is cut off. */
+export async function benchLostNode({ slowRounds }: BenchOptions): Promise<void> {
+  console.log(`\n## Lost node\n\n${REPLICAS} replicas on a manager and two workers, median of ${slowRounds} rounds.`);
   const image = await buildTestImage();
-  // Losing a Swarm manager could add an election, which Skep would not have.
-  const options = { name: 'bench-lost-node', images: [image], swarmManagerCount: 1 };
-  await withSharedEngines(options, async ({ lab, engines, orchestrators }) => {
-    const replicas = REPLICAS_PER_NODE * engines.length;
-    const survivors = engines.filter(({ socketPath }) => socketPath !== lab.host(LOST_HOST).engine.socketPath);
-    const results = await takeTurns(orchestrators, ROUNDS, async (orchestrator, round) => {
-      const runsAll = async (): Promise<boolean> => (await orchestrator.runningTasks(SERVICE)) === replicas;
-      const network = await orchestrator.createOverlay(`round-${round}`);
-      await orchestrator.createService(SERVICE, [
-        '--replicas',
-        String(replicas),
-        '--network',
-        network,
-        image.reference,
-      ]);
-      await eventually(runsAll, { timeoutMs: TIMEOUT_MS, what: `${orchestrator.name} runs all replicas` });
-      await waitForContainers(engines, REPLICAS_PER_NODE);
-      const timing = await timeStarts({
-        engines: survivors,
-        count: REPLICAS_PER_NODE,
-        cause: () => lab.partition(LOST_HOST),
-        isReported: runsAll,
+  await withContest({ images: [image], nodeCount: 3, managerCount: 1 }, async ({ lab, systems }) => {
+    const table = new Table(systems);
+    for (let round = 0; round < slowRounds; round += 1) {
+      await eachOf(systems, async (system) => {
+        await waitForContainers(system.engines, 0);
+        await system.waitForNodes();
+        await system.createOverlay(`round${round}`);
+        await system.createService('web', `--replicas=${REPLICAS}`, `--network=round${round}`, image.reference);
+        await system.waitForTasks('web', REPLICAS);
+        await waitForContainers(system.engines, REPLICAS_PER_NODE);
       });
-      await lab.heal(LOST_HOST);
-      await orchestrator.run(['service', 'rm', SERVICE]);
-      await waitForContainers(engines, 0);
-      await waitForNodes(orchestrators);
-      return timing;
-    });
-    printTimings(results);
+      for (const system of systems) {
+        const survivors = system.engines.slice(0, -1);
+        const seconds = await timeStarts(survivors, REPLICAS_PER_NODE, () => lab.partition(system.last));
+        table.add("From cutting a worker's link until its replicas have started elsewhere", system, seconds, 's');
+      }
+      await eachOf(systems, async (system) => {
+        await system.run('service', 'rm', 'web');
+        await lab.heal(system.last);
+      });
+    }
+    console.log(table.toString());
   });
 }

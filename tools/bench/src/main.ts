@@ -2,11 +2,13 @@
  * `npm run bench [-- NAME… OPTION…]`: figures beside a peer, in one run on one machine. Not a test: nothing fails by
  * being slow. The ratios are the result; absolute figures are this machine's.
  */
-import { DATA_PLANE_PACKAGES, probeMachine } from '@skep/testing';
+import { dirname } from 'node:path';
+import { condaForgeProgram, DATA_PLANE_PACKAGES, forgetClientSettings, probeMachine } from '@skep/testing';
 import { benchAttachments } from './attachments.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { benchCli } from './cli.ts';
 import { benchDashboard } from './dashboard.ts';
+import { benchHealthCheck, benchProjectFolder } from './deploys.ts';
 import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
 import { benchIdle } from './idle.ts';
@@ -15,6 +17,7 @@ import { benchIngress } from './ingress.ts';
 import { benchLaptop } from './laptop.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchLostNode } from './lost-node.ts';
+import { describeMachine } from './machine.ts';
 import { benchMemory } from './memory.ts';
 import { benchStalls } from './stalls.ts';
 import { benchNetwork } from './network.ts';
@@ -30,20 +33,28 @@ import { benchSnapshot } from './snapshot.ts';
 import { benchVolumeMove } from './volume-move.ts';
 import { benchSwarm, benchWrites } from './writes.ts';
 
+/** What the name `release` stands for. These print Markdown, for this tree, the previous release and Docker Swarm. */
+const RELEASE = {
+  machine: describeMachine,
+  'health-check': benchHealthCheck,
+  'project-folder': () => benchProjectFolder(parseBenchOptions(options)),
+  'rolling-update': () => benchRollingUpdate(parseBenchOptions(options)),
+  'lost-node': () => benchLostNode(parseBenchOptions(options)),
+  replicas: () => benchReplicas(parseBenchOptions(options)),
+  cli: () => benchCli(parseBenchOptions(options)),
+  laptop: () => benchLaptop(parseBenchOptions(options)),
+  idle: benchIdle,
+};
+
 const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
+  ...RELEASE,
   log: benchLogWrites,
   writes: benchWrites,
   reads: benchReads,
   swarm: benchSwarm,
   'docker-lists': benchDockerLists,
-  replicas: benchReplicas,
-  'rolling-update': benchRollingUpdate,
-  'lost-node': benchLostNode,
   stalls: benchStalls,
   attachments: benchAttachments,
-  cli: benchCli,
-  laptop: () => benchLaptop(parseBenchOptions(options)),
-  idle: benchIdle,
   memory: benchMemory,
   placements: benchPlacements,
   scale: () => benchScale(options),
@@ -71,9 +82,11 @@ const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-li
 
 /** Options belong to the benchmark before them. */
 const firstOption = process.argv.findIndex((argument) => argument.startsWith('--'));
-const wanted = firstOption === -1 ? process.argv.slice(2) : process.argv.slice(2, firstOption);
+const wanted = process.argv
+  .slice(2, firstOption === -1 ? undefined : firstOption)
+  .flatMap((name) => (name === 'release' ? Object.keys(RELEASE) : name));
 const options = firstOption === -1 ? [] : process.argv.slice(firstOption);
-const names = Object.keys(BENCHMARKS).join(', ');
+const names = ['release', ...Object.keys(BENCHMARKS)].join(', ');
 if (options.includes('--help')) {
   process.stdout.write(
     `npm run bench [-- NAME... [OPTION...]]\n\nBenchmarks: ${names}.\nSee docs/internals/performance.md.\n`,
@@ -89,12 +102,19 @@ if (unknown !== undefined) {
   process.stderr.write(`Unknown benchmark "${unknown}". Choose from: ${names}.\n`);
   process.exit(2);
 }
+forgetClientSettings();
+// Node.js would parse these certificates at each start.
+delete process.env['NODE_EXTRA_CA_CERTS'];
+process.env['SKEP_TEST_ENGINE'] ||= 'current';
 if (wanted.length === 0 || wanted.some((name) => !WITHOUT_LAB.has(name))) {
   const obstacle = await probeMachine([...DATA_PLANE_PACKAGES, ...PACKAGES]);
   if (obstacle !== undefined) {
     process.stderr.write(`${obstacle}\n`);
     process.exit(2);
   }
+  const docker = await condaForgeProgram('docker', 'docker-cli');
+  if (docker === undefined) process.exit(2);
+  process.env['PATH'] += `:${dirname(docker)}`;
 }
 for (const [name, run] of Object.entries(BENCHMARKS)) {
   if (wanted.includes(name) || (wanted.length === 0 && !ONLY_WHEN_ASKED.has(name))) await run();

@@ -1,46 +1,32 @@
-import { buildTestImage, chosenEngine, eventually } from '@skep/testing';
-import { withSharedEngines } from './shared-engines.ts';
-import { printTimings, takeTurns, timeStarts } from './turns.ts';
+import { buildTestImage } from '@skep/testing';
+import type { BenchOptions } from './bench-options.ts';
+import { eachOf, withContest } from './contest.ts';
+import { Table } from './table.ts';
+import { timeStarts, turns } from './turns.ts';
 
-const SERVICE = 'web';
 const REPLICAS = 6;
-const ROUNDS = 3;
-const TIMEOUT_MS = 120_000;
 
-/** How long Skep and Docker Swarm take to replace a service's image with their default settings. */
-export async function benchRollingUpdate(): Promise<void> {
-  console.log(`
-Rolling update: ${REPLICAS} replicas on an overlay, three ${chosenEngine()} engines, median of ${ROUNDS} rounds
-  Default settings: one replica at a time, stop-first, monitored for 5 s. Every engine has both images, which have no
-  health check and exit promptly on SIGTERM.
-  From the start of "service update --image" until the last new container has started, and until the update is
-  reported as completed.`);
+/** How long it takes to replace a service's image: by default one replica at a time, stop-first. */
+export async function benchRollingUpdate({ slowRounds }: BenchOptions): Promise<void> {
+  console.log(`\n## Rolling update\n\n${REPLICAS} replicas on three managers, median of ${slowRounds} rounds.`);
   const [first, second] = await Promise.all([buildTestImage({ version: '1' }), buildTestImage({ version: '2' })]);
-  await withSharedEngines({ name: 'bench-update', images: [first, second] }, async ({ engines, orchestrators }) => {
-    for (const orchestrator of orchestrators) {
-      const network = await orchestrator.createOverlay(SERVICE);
-      await orchestrator.createService(SERVICE, [
-        '--replicas',
-        String(REPLICAS),
-        '--network',
-        network,
-        first.reference,
-      ]);
-      await eventually(async () => (await orchestrator.runningTasks(SERVICE)) === REPLICAS, {
-        timeoutMs: TIMEOUT_MS,
-        what: `${orchestrator.name} runs all replicas`,
-      });
-    }
-    const results = await takeTurns(orchestrators, ROUNDS, (orchestrator, round) => {
-      const { reference } = round % 2 === 0 ? second : first;
-      return timeStarts({
-        engines,
-        count: REPLICAS,
-        cause: () =>
-          orchestrator.run(['service', 'update', '--detach', '--no-resolve-image', '--image', reference, SERVICE]),
-        isReported: async () => (await orchestrator.updateState(SERVICE)) === 'completed',
-      });
+  await withContest({ images: [first, second], nodeCount: 3 }, async ({ systems }) => {
+    await eachOf(systems, async (system) => {
+      await system.createOverlay('apps');
+      await system.createService('web', `--replicas=${REPLICAS}`, '--network=apps', first.reference);
+      await system.waitForTasks('web', REPLICAS);
     });
-    printTimings(results);
+    const table = new Table(systems);
+    for (const [system, round] of turns(systems, slowRounds)) {
+      const { reference } = round % 2 === 0 ? second : first;
+      const seconds = await timeStarts(system.engines, REPLICAS, () =>
+        system.run('service', 'update', '--detach', '--no-resolve-image', '--image', reference, 'web'),
+      );
+      const startedAtMs = performance.now();
+      await system.waitForUpdate('web');
+      table.add('From `service update --image` until the last new container has started', system, seconds, 's');
+      table.add('Until it is reported as complete', system, seconds + (performance.now() - startedAtMs) / 1_000, 's');
+    }
+    console.log(table.toString());
   });
 }

@@ -1,7 +1,7 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { CURRENT_RELEASE, eventually, type LabHost, mustRunCommand } from '@skep/testing';
+import { eventually, type LabHost, mustRunCommand } from '@skep/testing';
 
 export const ROUND_TRIP_MS = 80;
 const SSHD_PORT = '2222';
@@ -11,16 +11,13 @@ const SLOW_LINK = fileURLToPath(new URL('./slow-link-process.ts', import.meta.ur
 /** The variables with which programs on the laptop run `ssh`. */
 type SshEnvironments = Readonly<Record<'plain' | 'persistent', Readonly<Record<string, string>>>>;
 
-/** Their paths. OpenSSH's other programs are beside sshd. */
-type Programs = Readonly<Record<'docker' | 'sshd', string>>;
-
-/** Lets the laptop log in to the servers as root, over a slow link. */
+/** Lets the laptop log in to the servers as root, over a slow link. OpenSSH's other programs are beside `sshd`. */
 export async function connectOverSsh(
   laptop: LabHost,
   servers: readonly LabHost[],
-  programs: Programs,
+  sshd: string,
 ): Promise<SshEnvironments> {
-  const bin = dirname(programs.sshd);
+  const bin = dirname(sshd);
   const { directory } = laptop;
   const key = `${directory}/key`;
   await mustRunCommand([`${bin}/ssh-keygen`, '-q', '-t', 'ed25519', '-N', '', '-f', key]);
@@ -35,7 +32,7 @@ export async function connectOverSsh(
   };
   const plain = environmentOf('plain', []);
   for (const server of servers) {
-    await startSshd(server, key, programs);
+    await startSshd(server, key, sshd);
     const logIn = ['ssh', `root@${server.address}`, 'true'];
     await eventually(async () => void (await mustRunCommand([...laptop.enterCommand, ...logIn], { env: plain })), {
       timeoutMs: START_TIMEOUT_MS,
@@ -46,7 +43,7 @@ export async function connectOverSsh(
   return { plain, persistent: environmentOf('persistent', sharing) };
 }
 
-async function startSshd(host: LabHost, key: string, { docker, sshd }: Programs): Promise<void> {
+async function startSshd(host: LabHost, key: string, sshd: string): Promise<void> {
   const { directory } = host;
   const settings = [
     `ListenAddress 127.0.0.1:${SSHD_PORT}`,
@@ -55,14 +52,13 @@ async function startSshd(host: LabHost, key: string, { docker, sshd }: Programs)
     'AuthenticationMethods publickey',
     'StrictModes no',
     'PidFile none',
-    `SetEnv PATH=${dirname(docker)}:/usr/bin:/bin DOCKER_HOST=unix://${host.dockerSocket}`,
+    `SetEnv PATH=${process.env['PATH']} DOCKER_HOST=unix://${host.dockerSocket}`,
   ];
   writeFileSync(`${directory}/sshd_config`, settings.join('\n'));
   mkdirSync('/var/empty', { recursive: true });
   // Only sshd and its sessions see these accounts, and the release where the package would install it.
   writeFileSync(`${directory}/passwd`, `root:x:0:0::${directory}:/bin/sh\nsshd:x:65534:65534::/:/bin/false\n`);
-  mkdirSync(`${directory}/lib`);
-  symlinkSync(CURRENT_RELEASE, `${directory}/lib/skep`);
+  mkdirSync(`${directory}/lib`, { recursive: true });
   const steps = [
     `mount --bind ${directory}/passwd /etc/passwd`,
     `mount -t overlay overlay -o lowerdir=${directory}/lib:/usr/lib /usr/lib`,

@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildTestImage, chosenEngine, type EngineClient, eventually } from '@skep/testing';
-import { waitForContainers, waitForNodes, withSharedEngines } from './shared-engines.ts';
+import { buildTestImage, chosenEngine, type EngineClient } from '@skep/testing';
+import { waitForContainers, withContest } from './contest.ts';
 
 const STALLS_MS = [8_000, 30_000];
-const STALLED_HOST = 'w3';
 /** How long a system gets to act on the node's return. */
 const AFTERMATH_MS = 15_000;
-const TIMEOUT_MS = 120_000;
 
 /** Each has one task on every node. Only the last two have replacements that can start elsewhere. */
 const SERVICES: Readonly<Record<string, readonly string[]>> = {
@@ -22,33 +20,30 @@ export async function benchStalls(): Promise<void> {
 Stalls: one of three ${chosenEngine()} engines has no network, with a task of each service
   "confined" fits on no other node, "slow" is healthy after 10 s, and "quick" has no health check.`);
   const image = await buildTestImage();
-  const options = { name: 'bench-stalls', images: [image], swarmManagerCount: 1 };
-  await withSharedEngines(options, async ({ lab, engines, orchestrators }) => {
-    const { engine } = lab.host(STALLED_HOST);
+  await withContest({ images: [image], nodeCount: 3, managerCount: 1 }, async ({ lab, systems }) => {
     const names = Object.keys(SERVICES);
     for (const stallMs of STALLS_MS) {
-      for (const orchestrator of orchestrators) {
-        const network = await orchestrator.createOverlay(`stall-${stallMs}`);
+      for (const system of systems) {
+        await system.createOverlay(`stall-${stallMs}`);
         for (const [name, flags] of Object.entries(SERVICES)) {
-          await orchestrator.createService(name, [...flags, '--network', network, image.reference]);
-          const runsAll = async (): Promise<boolean> => (await orchestrator.runningTasks(name)) === engines.length;
-          await eventually(runsAll, { timeoutMs: TIMEOUT_MS, what: `${orchestrator.name} runs ${name}` });
+          await system.createService(name, ...flags, `--network=stall-${stallMs}`, image.reference);
+          await system.waitForTasks(name, system.hosts.length);
         }
-        await waitForContainers(engines, names.length);
-        const before = await runningOn(engine);
-        await lab.partition(STALLED_HOST);
+        await waitForContainers(system.engines, names.length);
+        const before = await runningOn(system.last.engine);
+        await lab.partition(system.last);
         await sleep(stallMs);
-        await lab.heal(STALLED_HOST);
-        await waitForNodes(orchestrators);
+        await lab.heal(system.last);
+        await system.waitForNodes();
         await sleep(AFTERMATH_MS);
-        const after = await runningOn(engine);
+        const after = await runningOn(system.last.engine);
         const stopped = before.filter((name) => !after.includes(name)).map((name) => name.split('.')[0]);
-        const label = `${stallMs / 1_000} s, ${orchestrator.name}`;
+        const label = `${stallMs / 1_000} s, ${system.name}`;
         console.log(
-          `    ${label.padEnd(12)} restarted ${stopped.length} of ${before.length}  ${stopped.sort().join(' ')}`,
+          `    ${label.padEnd(17)} restarted ${stopped.length} of ${before.length}  ${stopped.sort().join(' ')}`,
         );
-        await orchestrator.run(['service', 'rm', ...names]);
-        await waitForContainers(engines, 0);
+        await system.run('service', 'rm', ...names);
+        await waitForContainers(system.engines, 0);
       }
     }
   });
