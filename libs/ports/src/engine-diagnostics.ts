@@ -12,6 +12,8 @@ export interface EngineDiagnostics {
   freeSpace(signal: AbortSignal): Promise<DiskSpace>;
   /** What the latest health check of a container printed; empty when there was none. */
   lastProbeOutput(containerId: string, signal: AbortSignal): Promise<string>;
+  /** Runs a container's health check once, unknown to the engine. Rejects after its timeout, or if nothing runs. */
+  runHealthCheck(containerId: string, signal: AbortSignal): Promise<boolean>;
   /** A warning for each volume that exists with another driver, other options or other labels than its mount asks. */
   volumeWarnings(mounts: readonly Mount[], signal: AbortSignal): Promise<readonly string[]>;
 }

@@ -104,6 +104,7 @@ export class World {
   savedOutage: KeptOutage | undefined;
   /** How often the managers were to hear of the engine at once. */
   engineReaches = 0;
+  runHealthCheck = async (): Promise<boolean> => false;
   probeOutput = '';
   /** Takes effect at the next `begin`. */
   fetcher: ImageFetcher | undefined;
@@ -139,7 +140,11 @@ export class World {
     });
     const parts = {
       engine,
-      diagnostics: { lastProbeOutput: async () => this.probeOutput, volumeWarnings: async () => this.volumeWarnings },
+      diagnostics: {
+        runHealthCheck: () => this.runHealthCheck(),
+        lastProbeOutput: async () => this.probeOutput,
+        volumeWarnings: async () => this.volumeWarnings,
+      },
       network,
       clock,
       file,

@@ -2,13 +2,16 @@ import type { Mount } from '@skep/contracts';
 import type { DiskSpace, EngineDiagnostics } from '@skep/ports';
 import { EngineApi, parseReply } from './api/engine-api.ts';
 import { toEngineError } from './api/engine-failure.ts';
-import { pathSegment } from './api/engine-http.ts';
+import { type EngineReply, pathSegment } from './api/engine-http.ts';
+import type { CreatedJson, HealthcheckJson } from './api/engine-json.ts';
 import { ImageDisk } from './images/image-directory.ts';
 import { type VolumeJson, volumeWarning } from './containers/volume-warning.ts';
 
 const CALL_DEADLINE_MS = 5_000;
+const ENGINE_PROBE_TIMEOUT_MS = 30_000;
 
 interface HealthJson {
+  readonly Config?: { readonly Shell?: readonly string[] | null; readonly Healthcheck?: HealthcheckJson | null };
   /** The last few probes, the newest last. */
   readonly State?: { readonly Health?: { readonly Log?: readonly { readonly Output?: string }[] | null } | null };
 }
@@ -36,6 +39,24 @@ export class DockerDiagnostics implements EngineDiagnostics {
   async lastProbeOutput(containerId: string, signal: AbortSignal): Promise<string> {
     const found = await this.inspect<HealthJson>(`/containers/${pathSegment(containerId)}/json`, signal);
     return found?.State?.Health?.Log?.at(-1)?.Output ?? '';
+  }
+
+  async runHealthCheck(containerId: string, signal: AbortSignal): Promise<boolean> {
+    const container = `/containers/${pathSegment(containerId)}`;
+    const { Healthcheck: check, Shell: shell } =
+      (await this.inspect<HealthJson>(`${container}/json`, signal))?.Config ?? {};
+    const [kind, ...words] = check?.Test ?? [];
+    const command = kind === 'CMD-SHELL' ? [...(shell ?? ['/bin/sh', '-c']), ...words] : words;
+    const post = async (path: string, body: object, deadlineMs: number): Promise<EngineReply> => {
+      const reply = await this.api.call({ method: 'POST', path, body, lane: 'stream', deadlineMs, signal });
+      if (reply.status >= 300) throw toEngineError(reply, `run the health check of container ${containerId}`);
+      return reply;
+    };
+    // The reply to the start ends with the output, and thus with the command.
+    const body = { Cmd: command, AttachStdout: true, AttachStderr: true };
+    const exec = `/exec/${parseReply<CreatedJson>(await post(`${container}/exec`, body, CALL_DEADLINE_MS)).Id}`;
+    await post(`${exec}/start`, {}, (check?.Timeout ?? 0) / 1e6 || ENGINE_PROBE_TIMEOUT_MS);
+    return (await this.inspect<{ readonly ExitCode: number | null }>(`${exec}/json`, signal))?.ExitCode === 0;
   }
 
   async volumeWarnings(mounts: readonly Mount[], signal: AbortSignal): Promise<readonly string[]> {

@@ -151,7 +151,7 @@ export class DockerEngine implements ContainerEngine {
       logLimit: this.logLimit,
       logOptionsOf: async (id: string, within: AbortSignal) =>
         (await this.inspect(id, within))?.HostConfig?.LogConfig?.Config ?? {},
-      findImage: this.findImage.bind(this),
+      inspectImage: this.images.inspect.bind(this.images),
       warn: (warning: string): void => this.logger?.warn('engine-warning', { container: creation.name, warning }),
       inspect: this.inspectContainer.bind(this),
       remove: this.removeContainer.bind(this),

@@ -164,8 +164,10 @@ export { withStoredSpelling } from './specs/stored-spelling.ts';
 export { isStackName, STACK_LABEL, stackOfSpec, VERSION_OF_LABEL } from './services/stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export {
+  EARLY_PROBES_LABEL,
   fullTaskName,
   isSwarmContainer,
+  NEW_VOLUME_LABEL,
   NODE_ID_LABEL,
   TASK_ID_LABEL,
   taskName,

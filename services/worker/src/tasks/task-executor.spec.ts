@@ -127,6 +127,37 @@ describe('a container with a health check', () => {
     expect(world.state('t1')).toBe('running');
   });
 
+  describe('on an engine without start intervals', () => {
+    const labels = { 'com.skep.early-probes': '30000' };
+
+    it('runs once a probe of the worker has passed, and is still judged by the engine', async () => {
+      const world = await World.create();
+      world.runHealthCheck = vi.fn().mockResolvedValueOnce(false).mockResolvedValue(true);
+      await world.assign(task('t1', {}, { health, labels }));
+      await world.clock.advance(250);
+      expect(world.state('t1')).toBe('starting');
+      await world.clock.advance(5_000);
+      expect(world.state('t1')).toBe('running');
+      expect(world.runHealthCheck).toHaveBeenCalledTimes(2);
+      world.engine.setHealth('web.1.t1', 'unhealthy');
+      await world.clock.settle();
+      expect(world.state('t1')).toBe('failed: task: unhealthy container');
+    });
+
+    const socket = { type: 'bind', source: '/var/run/docker.sock', target: '/s', readOnly: true, tmpfsSizeBytes: 0 };
+    it.each([
+      { what: 'less and less often, until the engine probes', mounts: [], count: 36 },
+      { what: 'never beside a task that reads the engine', mounts: [socket], count: 0 },
+    ])('is probed $what', async ({ mounts, count }) => {
+      const world = await World.create();
+      world.runHealthCheck = vi.fn().mockResolvedValue(false);
+      await world.assign(task('t1', {}, { health, labels }), task('t2', { slot: 2 }, { mounts }));
+      await world.clock.advance(120_000);
+      expect(world.state('t1')).toBe('starting');
+      expect(world.runHealthCheck).toHaveBeenCalledTimes(count);
+    });
+  });
+
   it('is stopped and fails when it turns unhealthy', async () => {
     const world = await World.create();
     await world.assign(task('t1', {}, { health }));

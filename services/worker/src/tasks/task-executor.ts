@@ -120,6 +120,7 @@ export class TaskExecutor implements Runnable {
       wentDownAt: (atMs) => this.wentDownAt(atMs),
       outageAt: (atMs) => this.outage.at(atMs),
       onEngineAnswer: () => this.noteEngineAnswer(),
+      isEngineWatched: () => [...this.wanted.values()].some(watchesEngine),
       nowMs: () => clock.wallTimeMs(),
       directives: () => this.directives,
       defaultLogDriver: () => this.directives?.defaultLogDriver,
@@ -433,6 +434,10 @@ export class TaskExecutor implements Runnable {
       return isAhead ? { ...task, status: known.status } : task;
     });
   }
+}
+
+function watchesEngine({ spec, desiredState }: Task): boolean {
+  return !isTerminal(desiredState) && spec.container.mounts.some(({ source }) => source.endsWith('/docker.sock'));
 }
 
 function credentialsIn(directives: NodeDirectives | undefined): readonly ServiceCredentials[] {

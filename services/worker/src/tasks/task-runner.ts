@@ -13,6 +13,7 @@ import {
   compareTaskStates,
   isTerminal,
   MEMORY_KILLS_REPEATED,
+  NEW_VOLUME_LABEL,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
   TemplateError,
@@ -38,6 +39,7 @@ import {
 } from '@skep/task-machine';
 import { noteQueuedPull } from '../images/pull-traffic.ts';
 import { WakeSignal } from '../base/wake-signal.ts';
+import { type EarlyProbeDependencies, passesEarly } from './early-probes.ts';
 import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
 import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage, withImage } from '../images/prepare-image.ts';
 import { isStopSignal, wasStoppedSlowly } from './stop-signals.ts';
@@ -52,7 +54,6 @@ import {
   stopContainer,
   type TaskStepDependencies,
 } from './task-steps.ts';
-import { NEW_VOLUME_LABEL } from '../volumes/local-volumes/local-volumes.ts';
 
 /** Nothing to do until an order or an event comes; the executor wakes every runner much sooner than this anyway. */
 const IDLE_MS = 10 * 60_000;
@@ -71,6 +72,7 @@ const MEMORY_KILL_NEWS_PERIOD_MS = 10_000;
 
 export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbsenceDependencies {
   readonly logger: Logger;
+  readonly isEngineWatched: EarlyProbeDependencies['isEngineWatched'];
   /** Told of every new status, in order. */
   readonly onStatus: (taskId: string, status: TaskStatus) => void;
   /** How long this node has been partitioned from all managers. */
@@ -131,6 +133,8 @@ export class TaskRunner {
   private readonly createdAtMs: number;
   /** Set if its container exited with 0 while no worker was watching: whether it may have been told to stop. */
   private wasStoppedUnwatched: boolean | undefined;
+  private earlyProbes: Promise<void> | undefined;
+  private hasPassedEarly = false;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -417,6 +421,7 @@ export class TaskRunner {
         const started = await startContainer(parts, assigned, container, signals);
         parts.outputs?.note(this.taskId, started);
         if (started?.status === 'running') this.attachedRun = runOf(started);
+        if (started?.health === 'starting') this.earlyProbes ??= this.probeEarly(started, signals.process);
         return { kind: 'observed', container: this.toFacts(started) };
       }
       case 'stop': {
@@ -443,6 +448,11 @@ export class TaskRunner {
         return { kind: 'observed', container: this.toFacts(container), probeOutput };
       }
     }
+  }
+
+  private async probeEarly(container: ContainerInspection, signal: AbortSignal): Promise<void> {
+    this.hasPassedEarly = await passesEarly(this.parts, container, signal);
+    if (this.hasPassedEarly) this.wake();
   }
 
   /** Notes a failed step in the status, and when to try again. */
@@ -566,6 +576,7 @@ export class TaskRunner {
     const endedUnwatched = this.isUnwatched && !container.oomKilled;
     return {
       ...container,
+      health: this.hasPassedEarly && container.health === 'starting' ? 'healthy' : container.health,
       newVolume: container.labels[NEW_VOLUME_LABEL],
       attached: this.attachedRun === runOf(container),
       wasStopped: wentDown || this.gotStopSignal || this.endedAfter(container, this.signalledAtMs),

@@ -45,7 +45,7 @@ interface TaskHooks {
 /** The dependencies of a task step, shared by all tasks of the node. */
 export interface TaskStepDependencies extends ImageDependencies, Omit<LocalVolumeDependencies, 'engine'> {
   /** Without it, statuses have no warnings and no output of health checks. */
-  readonly diagnostics?: Pick<EngineDiagnostics, 'lastProbeOutput' | 'volumeWarnings'> | undefined;
+  readonly diagnostics?: Omit<EngineDiagnostics, 'freeSpace'> | undefined;
   readonly network: NetworkAgent;
   readonly identity: WorkerIdentity;
   /** The node as containers depend on it; asks the engine only when it has not been asked yet. */

@@ -7,7 +7,18 @@ export interface VersionJson {
   readonly MinAPIVersion?: string;
 }
 
+/** Durations are in nanoseconds. */
+export interface HealthcheckJson {
+  readonly Test?: readonly string[] | null;
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly StartInterval?: number;
+  readonly Retries?: number;
+}
+
 export interface ImageJson extends InspectedPlatforms {
+  readonly Config?: { readonly Healthcheck?: HealthcheckJson | null; readonly Volumes?: object | null } | null;
   readonly Id?: string;
   readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
@@ -99,7 +110,7 @@ export interface ContainerJson {
     readonly Tty?: boolean;
     readonly StopSignal?: string;
     readonly StopTimeout?: number | null;
-    readonly Healthcheck?: { readonly Retries?: number } | null;
+    readonly Healthcheck?: HealthcheckJson | null;
     readonly Labels?: Readonly<Record<string, string>> | null;
   };
   readonly HostConfig?: {

@@ -2,11 +2,12 @@ import { TASK_ID_LABEL } from '@skep/objects';
 import { type ContainerCreation, type ContainerInspection, type ContainerNetwork, EngineError } from '@skep/ports';
 import { API_SINCE } from '../api/api-versions.ts';
 import { toContainerBody } from './container-body.ts';
+import { withEarlyProbes } from './early-probes.ts';
 import { toEndpointConfig } from './endpoint-body.ts';
 import { type EngineApi, parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
 import { pathSegment } from '../api/engine-http.ts';
-import type { CreatedJson } from '../api/engine-json.ts';
+import type { CreatedJson, ImageJson } from '../api/engine-json.ts';
 import { toTraits } from '../api/engine-traits.ts';
 import { type LogLimit, withLogLimit } from '../logs/log-limit.ts';
 import { confinementWarnings, rejectUnsupportedOptions } from './unsupported-options.ts';
@@ -18,7 +19,7 @@ export interface CreationDependencies {
   readonly api: EngineApi;
   readonly logLimit: LogLimit;
   readonly logOptionsOf: (id: string, signal: AbortSignal) => Promise<Readonly<Record<string, string>>>;
-  readonly findImage: (image: string, signal: AbortSignal) => Promise<string | undefined>;
+  readonly inspectImage: (image: string, signal: AbortSignal) => Promise<ImageJson | undefined>;
   readonly warn: (warning: string) => void;
   readonly inspect: (id: string, signal: AbortSignal) => Promise<ContainerInspection | undefined>;
   readonly remove: (id: string, signal: AbortSignal) => Promise<void>;
@@ -36,14 +37,15 @@ export async function createContainer(
   const { minor } = await parts.api.version(signal);
   const info = await parts.api.recentInfo(signal);
   const traits = toTraits(minor, info);
-  const limited = parts.logLimit.apply(creation, info.LoggingDriver);
   rejectUnsupportedOptions(creation, traits);
+  const image = await parts.inspectImage(creation.spec.image, signal);
+  const limited = parts.logLimit.apply(creation, info.LoggingDriver);
   const takesAllNetworks = minor >= API_SINCE.endpointsAtCreation;
   const reply = await parts.api.call({
     method: 'POST',
     path: '/containers/create',
     query: { name: creation.name },
-    body: toContainerBody(limited ?? creation, traits),
+    body: toContainerBody(withEarlyProbes(limited ?? creation, image?.Config, minor), traits),
     lane: 'call',
     deadlineMs: CREATE_DEADLINE_MS,
     signal,
@@ -61,7 +63,7 @@ export async function createContainer(
   }
   const failure = toEngineError(reply, `create container "${creation.name}"`);
   // A missing network or volume driver is a 404 too.
-  if (reply.status === 404 && (await parts.findImage(creation.spec.image, signal)) === undefined) {
+  if (reply.status === 404 && (await parts.inspectImage(creation.spec.image, signal)) === undefined) {
     throw new EngineError('image-not-found', failure.message, 'terminal');
   }
   if (reply.status !== 409) throw failure;

@@ -31,7 +31,7 @@ export class EngineImages {
     return toImagePlatforms((await this.inspect(image, signal, { manifests: '1' })) ?? {});
   }
 
-  private async inspect(
+  async inspect(
     image: string,
     signal: AbortSignal,
     query: Readonly<Record<string, string>> = {},

@@ -4,6 +4,10 @@ import type { Task } from '@skep/contracts';
 export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
 /** The label of a task's container that names its node. Docker Swarm's containers lack it. */
 export const NODE_ID_LABEL = 'com.skep.node.id';
+/** On the container that is the first to use a volume or an empty host path: its name or path. */
+export const NEW_VOLUME_LABEL = 'com.skep.new-volume';
+/** On a container whose worker runs its health check until the engine does: for how many milliseconds. */
+export const EARLY_PROBES_LABEL = 'com.skep.early-probes';
 
 /** Whether a container is a task of a Docker Swarm on the same engine, which Skep must leave alone. */
 export function isSwarmContainer(labels: Readonly<Record<string, string>> | null | undefined): boolean {

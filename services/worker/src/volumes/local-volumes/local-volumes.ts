@@ -1,12 +1,15 @@
 import type { KnownVolume, Mount, Task, VolumeOptions } from '@skep/contracts';
-import { hasDriverSettings, isLocalVolume, localVolumesOf, volumeRemedyWhenVanished } from '@skep/objects';
+import {
+  hasDriverSettings,
+  isLocalVolume,
+  localVolumesOf,
+  NEW_VOLUME_LABEL,
+  volumeRemedyWhenVanished,
+} from '@skep/objects';
 import { type Clock, type ContainerCreation, type ContainerEngine, EngineError } from '@skep/ports';
 
 /** How often a waiting step checks its condition, which is in this process's memory. */
 const WAIT_POLL_MS = 50;
-
-/** On the container that is the first to use a volume or an empty host path: its name or path. */
-export const NEW_VOLUME_LABEL = 'com.skep.new-volume';
 
 export interface StoppingTask {
   readonly task: Task;

@@ -16,6 +16,7 @@ import {
   hostVolumeOf,
   isSentMount,
   isTerminal,
+  NEW_VOLUME_LABEL,
   remoteHostDataOf,
   sentFilesOf,
 } from '@skep/objects';
@@ -30,7 +31,6 @@ import {
   type MountedFile,
   type Runnable,
 } from '@skep/ports';
-import { NEW_VOLUME_LABEL } from '../local-volumes/local-volumes.ts';
 import type { MountHooks } from '../mount-hooks.ts';
 import {
   type AnonymousVolumeDependencies,
