@@ -393,6 +393,13 @@ describe("the size limit of a container's log", () => {
     expect([containers.size, createCount()]).toEqual([2, creations]);
   });
 
+  it('is learnt from one of ten containers that are created at once', async () => {
+    const { create, createCount } = await engineLogging({ Type: 'json-file', Config: {} });
+    const configs = await Promise.all(Array.from({ length: 10 }, () => create()));
+    expect(configs).toEqual(Array(10).fill({ Type: 'json-file', Config: LIMIT }));
+    expect(createCount()).toBe(11);
+  });
+
   it('follows an engine that restarted with a limit of its own', async () => {
     const defaults = { Type: 'json-file', Config: {} };
     const { engine, create } = await engineLogging(defaults);

@@ -39,7 +39,7 @@ export async function createContainer(
   const traits = toTraits(minor, info);
   rejectUnsupportedOptions(creation, traits);
   const image = await parts.inspectImage(creation.spec.image, signal);
-  const limited = parts.logLimit.apply(creation, info.LoggingDriver);
+  const limited = await parts.logLimit.apply(creation, info.LoggingDriver);
   const takesAllNetworks = minor >= API_SINCE.endpointsAtCreation;
   const reply = await parts.api.call({
     method: 'POST',

@@ -4,6 +4,8 @@ import type { ContainerCreation } from '@skep/ports';
 const UNLIMITED_DRIVER = 'json-file';
 /** With one file, rotation would drop the whole log, and older engines would stop following it. */
 const DEFAULT_LIMIT = { 'max-size': '20m', 'max-file': '5' };
+/** The creation that others wait for may hang in a volume driver. */
+const LEARNING_MS_MAX = 2_000;
 
 /**
  * Gives a container's log a size limit if nobody else does. An engine adds its default log options to those of a
@@ -11,14 +13,28 @@ const DEFAULT_LIMIT = { 'max-size': '20m', 'max-file': '5' };
  */
 export class LogLimit {
   private isSetByEngine: boolean | undefined;
+  private learning: PromiseWithResolvers<void> | undefined;
 
   /** The engine may have restarted with other defaults. */
   forget(): void {
     this.isSetByEngine = undefined;
+    this.learning?.resolve();
+    this.learning = undefined;
   }
 
-  /** The creation to send. Undefined when that depends on the engine's options, and they are not known yet. */
-  apply(creation: ContainerCreation, defaultDriver: string | undefined): ContainerCreation | undefined {
+  /** The creation to send. Undefined if the caller must find the engine's options out, which the others wait for. */
+  async apply(creation: ContainerCreation, defaultDriver: string | undefined): Promise<ContainerCreation | undefined> {
+    if (this.limited(creation, defaultDriver) === undefined) {
+      if (this.learning) await this.learning.promise;
+      else {
+        this.learning = Promise.withResolvers();
+        setTimeout(this.learning.resolve, LEARNING_MS_MAX).unref();
+      }
+    }
+    return this.limited(creation, defaultDriver);
+  }
+
+  private limited(creation: ContainerCreation, defaultDriver: string | undefined): ContainerCreation | undefined {
     const { name = '', options = {} } = creation.logDriver ?? {};
     if ((name || defaultDriver) !== UNLIMITED_DRIVER || 'max-size' in options) return creation;
     const isSetByEngine = defaultDriver === UNLIMITED_DRIVER && this.isSetByEngine;
@@ -29,6 +45,7 @@ export class LogLimit {
   /** Takes the options of a container that was created without a size of its own. Returns whether they have one. */
   learn(options: Readonly<Record<string, string>>): boolean {
     this.isSetByEngine = 'max-size' in options;
+    this.learning?.resolve();
     return this.isSetByEngine;
   }
 }
