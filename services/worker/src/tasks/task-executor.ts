@@ -312,6 +312,7 @@ export class TaskExecutor implements Runnable {
     if (runner === undefined) this.startRunner(task);
     // A runner that is removing its task finishes first. `follow` then starts a new one for this assignment.
     else if (!runner.isLeaving) runner.assign(task);
+    this.parts.hooks?.mounts?.noteTaskChange();
   }
 
   private unassign(runner: TaskRunner): void {
@@ -336,6 +337,7 @@ export class TaskExecutor implements Runnable {
       this.runners.delete(runner.taskId);
       const again = this.wanted.get(runner.taskId);
       if (again !== undefined) this.startRunner(again);
+      this.parts.hooks?.mounts?.noteTaskChange();
     } catch (error) {
       this.failure.reject(error);
     } finally {
@@ -346,6 +348,7 @@ export class TaskExecutor implements Runnable {
   private noteStatus(taskId: string, status: TaskStatus): void {
     this.parts.reporter.report(taskId, status);
     if (status.state === 'running') this.prober?.wake();
+    this.parts.hooks?.mounts?.noteTaskChange();
     this.saveWake.raise();
   }
 

@@ -12,5 +12,7 @@ export interface MountHooks {
     newVolumes: ReadonlySet<string>,
     signal: AbortSignal,
   ): Promise<void>;
+  /** A task has come or gone, or has a new order or status. */
+  noteTaskChange(): void;
   afterRemove(container: ContainerInspection, signal: AbortSignal): Promise<void>;
 }

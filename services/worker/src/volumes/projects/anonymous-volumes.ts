@@ -40,6 +40,12 @@ export async function withKeptVolumes(
   creation: ContainerCreation,
   signal: AbortSignal,
 ): Promise<ContainerCreation> {
+  if (earlierTasksOf(parts, task).length === 0) return creation;
+  const { spec, files = [] } = creation;
+  const image = await inspectImage(parts.local, spec.image, signal);
+  const declared = Object.keys(image.Config?.Volumes ?? {}).map((target) => posix.resolve('/', target));
+  if (declared.length === 0 && !spec.mounts.some(({ type, source }) => type === 'volume' && source === ''))
+    return creation;
   const former = new Map<string, { readonly source: string; readonly containerId: string }>();
   for (const { task: other, container } of await predecessorsOf(parts, task, signal)) {
     for (const [target, source] of Object.entries(container.anonymousVolumes ?? {})) {
@@ -47,10 +53,6 @@ export async function withKeptVolumes(
       former.set(target, { source, containerId: container.id });
     }
   }
-  if (former.size === 0) return creation;
-  const { spec, files = [] } = creation;
-  const image = await inspectImage(parts.local, spec.image, signal);
-  const declared = Object.keys(image.Config?.Volumes ?? {}).map((target) => posix.resolve('/', target));
   const kept: Mount[] = [];
   for (const [target, { source, containerId }] of former) {
     const isThere = (one: { readonly target: string }): boolean => posix.resolve(one.target) === target;
@@ -109,16 +111,23 @@ export async function fetchKeptVolumes(
     });
 }
 
+/** The other tasks of the slot on this node, if the task takes over their anonymous volumes. */
+function earlierTasksOf({ tasks }: AnonymousVolumeDependencies, task: Task): readonly Task[] {
+  const isOfSlot = ({ id, serviceId, slot }: Task): boolean =>
+    id !== task.id && serviceId === task.serviceId && slot === task.slot;
+  return task.keepsAnonymousVolumes === true ? tasks().filter(isOfSlot) : [];
+}
+
 /** The slot's containers on this node, from the one that ran last. A failed `start-first` update leaves a newer one. */
 async function predecessorsOf(
-  { engine, tasks }: AnonymousVolumeDependencies,
-  { id, serviceId, slot, keepsAnonymousVolumes }: Task,
+  parts: AnonymousVolumeDependencies,
+  successor: Task,
   signal: AbortSignal,
 ): Promise<readonly Predecessor[]> {
   const found: Predecessor[] = [];
-  for (const task of keepsAnonymousVolumes === true ? tasks() : []) {
-    if (task.id === id || task.serviceId !== serviceId || task.slot !== slot || !task.status.container) continue;
-    const container = await engine.inspectContainer(task.status.container.containerId, signal);
+  for (const task of earlierTasksOf(parts, successor)) {
+    if (!task.status.container) continue;
+    const container = await parts.engine.inspectContainer(task.status.container.containerId, signal);
     if (container !== undefined) found.push({ task, container });
   }
   const endOf = ({ container }: Predecessor): number =>

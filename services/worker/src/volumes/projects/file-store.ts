@@ -2,13 +2,23 @@
 //
 //   STACK/blobs/DIGEST        a file's content
 //   STACK/sets/ID             a FileSet, written after all of its blobs
-//   STACK/trees/ID-UID-GID    the set unpacked for a container's user
+//   STACK/trees/ID-UID-GID    the set unpacked for a container's user, which shares unchanged files with other trees
 //   STACK/grants/ID-VOLUME    the paths of an --overwrite that no task has used yet
 import { randomUUID } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { idOfSet, requireRoom } from '@skep/adapter-docker/transfer';
-import { type FileSet, filesIn, filesKeyOf, isDigest, type SentFile, type SentFilesKey } from '@skep/objects';
+import {
+  ancestorsOf,
+  type FileSet,
+  filePathsIn,
+  filesIn,
+  filesKeyOf,
+  isDigest,
+  type SentEntry,
+  type SentFile,
+  type SentFilesKey,
+} from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
 
 /** Unused files are kept this long, since a deploy may wait for another between sending and using its files. */
@@ -20,6 +30,12 @@ export interface Grant {
   readonly stack: string;
   readonly overwriteId: string;
   readonly volume: string;
+}
+
+interface Tree {
+  readonly folder: string;
+  readonly set: FileSet;
+  readonly owner: FileOwner;
 }
 
 export class FileStore {
@@ -95,12 +111,30 @@ export class FileStore {
     return unpacked;
   }
 
-  /** Unpacks a new set for the stack's present users, so that a `stop-first` update does not wait for that. */
+  /**
+   * Unpacks a new set for the users of its earlier versions, so that a `stop-first` update does not wait for that. Any
+   * tree that has one of its paths counts as such a version.
+   */
   async unpackAhead(files: SentFilesKey): Promise<void> {
-    for (const name of await namesIn(this.pathOf(files.stack, 'trees'))) {
-      const [id, uid, gid] = name.split('-');
-      if (isDigest(id)) await this.unpack(files, { uid: Number(uid), gid: Number(gid) });
+    const paths = new Set(filePathsIn(await this.read(files)));
+    for (const { set, owner } of await this.treesOf(files.stack)) {
+      if (filePathsIn(set).some((path) => paths.has(path))) await this.unpack(files, owner);
     }
+  }
+
+  /** Lends an empty folder, and a function that puts entries there. Their files are the blobs, and must only be read. */
+  lend<T>(
+    stack: string,
+    use: (folder: string, put: (entries: readonly SentEntry[]) => Promise<void>) => Promise<T>,
+  ): Promise<T> {
+    return this.writing(stack, async () => {
+      const folder = draftOf(this.pathOf(stack, 'trees', 'lent'));
+      await fs.mkdir(folder);
+      const put = async (entries: readonly SentEntry[]): Promise<void> => {
+        await layOut(folder, entries, (file, path) => fs.link(this.blobOf(stack, file), path));
+      };
+      return use(folder, put).finally(() => fs.rm(folder, { recursive: true }));
+    });
   }
 
   grant(grant: Grant, paths: readonly string[]): Promise<void> {
@@ -118,12 +152,24 @@ export class FileStore {
 
   /** Deletes what neither the cluster (`keep`) nor a live task (`mounted`) needs, unless something is being written. */
   sweep(keep: readonly string[], mounted: () => readonly string[], nowMs: number): Promise<unknown> {
-    const swept = this.sweeping.then(async () => {
-      if (this.writers > 0) return;
+    return this.deleting(async () => {
       for (const stack of await namesIn(this.directory)) await this.sweepStack(stack, keep, mounted(), nowMs);
     });
-    this.sweeping = swept.catch(() => undefined);
-    return swept;
+  }
+
+  /** Deletes the trees of the sets whose keys are unused, unless something is being written. */
+  dropTrees(stack: string, isUnused: (key: string) => boolean): Promise<unknown> {
+    return this.deleting(async () => {
+      for (const name of await namesIn(this.pathOf(stack, 'trees'))) {
+        if (isUnused(keyOfName(stack, name))) await removeWhole(this.pathOf(stack, 'trees', name));
+      }
+    });
+  }
+
+  private deleting(work: () => Promise<void>): Promise<unknown> {
+    const deleted = this.sweeping.then(() => (this.writers > 0 ? undefined : work()));
+    this.sweeping = deleted.catch(() => undefined);
+    return deleted;
   }
 
   private async sweepStack(
@@ -138,7 +184,7 @@ export class FileStore {
         if (part === 'trees' || nowMs - (await fs.lstat(path)).mtimeMs >= GRACE_MS) await removeWhole(path);
       }
     };
-    const keyOf = (name: string): string => filesKeyOf({ stack, filesId: name.replace(/-\d+-\d+$/, '') });
+    const keyOf = (name: string): string => keyOfName(stack, name);
     await clear('grants', () => false);
     await clear('trees', (name) => mounted.includes(keyOf(name)));
     await clear('sets', (name) => mounted.includes(keyOf(name)) || keep.includes(keyOf(name)));
@@ -150,22 +196,40 @@ export class FileStore {
   }
 
   private async createTree(files: SentFilesKey, { uid, gid }: FileOwner, tree: string): Promise<void> {
-    const set = await this.read(files);
-    await this.requireRoom(filesIn(set));
+    const twins = new Map<string, string>();
+    for (const { set, owner, folder } of await this.treesOf(files.stack)) {
+      if (owner.uid !== uid || owner.gid !== gid) continue;
+      for (const file of filesIn(set)) twins.set(identityOf(file), `${folder}/${file.path}`);
+    }
     const draft = draftOf(tree);
-    const folders = [draft, ...set.entries.flatMap(({ kind, path }) => (kind === 'folder' ? `${draft}/${path}` : []))];
-    for (const folder of folders) await fs.mkdir(folder).then(() => fs.chmod(folder, 0o755));
-    await forEach(set.entries, async (entry) => {
-      const path = `${draft}/${entry.path}`;
-      if (entry.kind === 'link') await fs.symlink(entry.target, path);
-      if (entry.kind !== 'file') return;
-      await fs.copyFile(this.blobOf(files.stack, entry), path, constants.COPYFILE_FICLONE);
-      await fs.chmod(path, entry.mode);
+    const fresh: SentFile[] = [];
+    const folders = await layOut(draft, (await this.read(files)).entries, async (file, path) => {
+      const twin = twins.get(identityOf(file));
+      // A link to another user's file needs CAP_FOWNER.
+      if (twin === undefined) fresh.push(file);
+      else await fs.link(twin, path).catch(() => fresh.push(file));
+    });
+    await this.requireRoom(fresh);
+    await forEach(fresh, async (file) => {
+      const path = `${draft}/${file.path}`;
+      await fs.copyFile(this.blobOf(files.stack, file), path, constants.COPYFILE_FICLONE);
+      await fs.chmod(path, file.mode);
       await flush(path);
       await fs.chown(path, uid, gid);
     });
     await forEach(folders, flush);
     await fs.rename(draft, tree);
+  }
+
+  private async treesOf(stack: string): Promise<readonly Tree[]> {
+    const trees: Tree[] = [];
+    for (const name of await namesIn(this.pathOf(stack, 'trees'))) {
+      const [filesId = '', uid, gid] = name.split('-');
+      if (!this.has({ stack, filesId })) continue;
+      const owner = { uid: Number(uid), gid: Number(gid) };
+      trees.push({ folder: this.pathOf(stack, 'trees', name), set: await this.read({ stack, filesId }), owner });
+    }
+    return trees;
   }
 
   private async writing<T>(stack: string, write: () => Promise<T>): Promise<T> {
@@ -196,6 +260,32 @@ export class FileStore {
     if (invalid !== undefined) throw new Error(`the name ${JSON.stringify(invalid)} is invalid`);
     return [this.directory, ...names].join('/');
   }
+}
+
+/** The key of the set to which a name in `sets` or `trees` belongs. */
+function keyOfName(stack: string, name: string): string {
+  return filesKeyOf({ stack, filesId: name.replace(/-\d+-\d+$/, '') });
+}
+
+/** It includes the path, because web servers take a file for unchanged if its size and time are. */
+function identityOf({ path, digest, mode }: SentFile): string {
+  return `${digest} ${mode} ${path}`;
+}
+
+/** Creates the entries and their ancestors in `top`, each file through `place`. Resolves with all folders. */
+async function layOut(
+  top: string,
+  entries: readonly SentEntry[],
+  place: (file: SentFile, path: string) => Promise<void>,
+): Promise<readonly string[]> {
+  const names = entries.flatMap(({ kind, path }) => [...ancestorsOf(path), ...(kind === 'folder' ? [path] : [])]);
+  const folders = [top, ...[...new Set(names)].map((name) => `${top}/${name}`)];
+  for (const folder of folders) await fs.mkdir(folder, { recursive: true }).then(() => fs.chmod(folder, 0o755));
+  await forEach(entries, async (entry) => {
+    if (entry.kind === 'link') await fs.symlink(entry.target, `${top}/${entry.path}`);
+    if (entry.kind === 'file') await place(entry, `${top}/${entry.path}`);
+  });
+  return folders;
 }
 
 async function namesIn(folder: string): Promise<readonly string[]> {

@@ -12,7 +12,7 @@ export interface FileTransferDependencies {
   readonly store: FileStore;
   readonly volumes: Pick<ProjectVolumes, 'compare' | 'list'>;
   readonly onKeep: (keys: readonly string[]) => void;
-  readonly onStored: () => void;
+  readonly onStored: (stack: string) => void;
 }
 
 /** The stream for a tunnel to this node's sent files. The managers have checked the caller's right to `end`. */
@@ -61,6 +61,6 @@ async function serve(
     return fileReaderOf(channel);
   });
   await store.unpackAhead({ stack, filesId: loadedId });
-  parts.onStored();
+  parts.onStored(stack);
   return { loadedId };
 }

@@ -5,7 +5,7 @@ import type { FileOwner } from '@skep/ports';
 import { RECORD_BYTES_MAX } from './fill-record.ts';
 
 const RECORD = FILL_RECORD_NAME;
-const STAGE = `${RECORD}.new`;
+export const STAGE = `${RECORD}.new`;
 
 /** Prints a line with the root's mode and what it holds, and then the record. */
 export const SURVEY_SCRIPT = `
@@ -37,13 +37,15 @@ export function digestsScript(paths: readonly string[]): string {
 /** Copies the new files into the volume, so that a full disk fails before anything is replaced. Owners are kept. */
 export function stageScript(edits: readonly FileEdit[], tree: string, owner: FileOwner): string {
   const placed = placedBy(edits);
-  // Data files and empty files become writable for all, because their program may drop root before it writes them.
-  const open = placed.filter(
-    ({ after }) => after?.kind === 'file' && after.mode === 0o644 && (after.isData ?? after.size === 0),
+  const modes = Map.groupBy(
+    placed.flatMap(({ after }) => (after?.kind === 'file' ? after : [])),
+    // Data files and empty files become writable for all, because their program may drop root before it writes them.
+    ({ mode, isData, size }) => (mode === 0o644 && (isData ?? size === 0) ? 0o666 : mode),
   );
+  const chmods = [...modes].map(([mode, files]) => each(`chmod ${mode.toString(8)}`, pathsOf(files)));
   return `rm -rf ${STAGE}; mkdir -m 700 ${STAGE}; stage=$PWD/${STAGE}
-(cd ${shellQuote(tree)}; ${each('cp -P --parents --preserve=mode -t "$stage"', pathsOf(placed))})
-(cd ${STAGE}; ${each('chmod 666', pathsOf(open))})
+(cd ${shellQuote(tree)}; ${each('cp -P --parents -t "$stage"', pathsOf(placed))})
+(cd ${STAGE}; ${chmods.join('\n')})
 chown -hR ${idsOf(owner)} ${STAGE}
 for path in ${words(pathsOf(placed))}; do
   [ ! -f "$path" ] || [ -O "$path" ] || chown -h --reference="$path" "${STAGE}/$path"
@@ -143,7 +145,7 @@ function placedBy(edits: readonly FileEdit[]): readonly FileEdit[] {
   return edits.filter(({ after }) => after !== undefined && after.kind !== 'folder');
 }
 
-function pathsOf(edits: readonly FileEdit[]): string[] {
+function pathsOf(edits: readonly { readonly path: string }[]): string[] {
   return edits.map(({ path }) => path);
 }
 

@@ -31,6 +31,7 @@ import {
   type MountedFile,
   type Runnable,
 } from '@skep/ports';
+import { WakeSignal } from '../../base/wake-signal.ts';
 import type { MountHooks } from '../mount-hooks.ts';
 import {
   type AnonymousVolumeDependencies,
@@ -49,6 +50,8 @@ import { requireHostData } from './host-data.ts';
 const STEP_MS_MAX = 30 * 60_000;
 const RESYNC_PERIOD_MS = 1_000;
 const RESYNC_RETRY_MS = 60_000;
+/** Nothing is to be done until a task changes. */
+const IDLE_MS = 60 * 60_000;
 const USERS_MAX = 200;
 /** Marks a container that mounts single files of volumes through hard links, because its engine lacks subpaths. */
 const LINKS_LABEL = 'com.skep.file-links';
@@ -72,10 +75,14 @@ export class ProjectMounts implements MountHooks, Runnable {
   /** By image ID and user. */
   private readonly users = new Map<string, FileOwner>();
   private readonly fetches = new Map<string, Promise<void>>();
+  private readonly resyncWake: WakeSignal;
+  private readonly watchWake: WakeSignal;
   private written: readonly string[] = [];
 
   constructor(parts: ProjectMountsDependencies) {
     this.parts = parts;
+    this.resyncWake = new WakeSignal(parts.clock);
+    this.watchWake = new WakeSignal(parts.clock);
     this.store = new FileStore(parts.directory);
     this.volumes = new ProjectVolumes({ ...parts, store: this.store, liveTasks: () => this.liveTasks() });
   }
@@ -89,13 +96,23 @@ export class ProjectMounts implements MountHooks, Runnable {
 
   open(end: FilesEnd): Duplex {
     const { store, volumes } = this;
-    const { clock, logger, onChanged: onStored } = this.parts;
-    const mounted = (): readonly string[] => this.liveTasks().flatMap(({ spec }) => sentFilesOf(spec).map(filesKeyOf));
-    const onKeep = (keep: readonly string[]): void =>
-      void store
-        .sweep(keep, mounted, clock.wallTimeMs())
-        .catch((error: unknown) => logger.warn('files-not-swept', { error }));
+    const { clock, logger, tasks, onChanged } = this.parts;
+    const warn = (error: unknown): void => logger.warn('files-not-swept', { error });
+    const keysOf = (some: readonly Task[]): readonly string[] =>
+      some.flatMap(({ spec }) => sentFilesOf(spec).map(filesKeyOf));
+    const mounted = (): readonly string[] => keysOf(this.liveTasks());
+    const onKeep = (keep: readonly string[]): void => void store.sweep(keep, mounted, clock.wallTimeMs()).catch(warn);
+    const onStored = (stack: string): void => {
+      onChanged();
+      // A new release makes the one before the running one obsolete. Until then, a rollback would need it at once.
+      store.dropTrees(stack, (key) => keysOf(tasks()).includes(key) && !mounted().includes(key)).catch(warn);
+    };
     return openFileTransfer({ store, volumes, onKeep, onStored }, end);
+  }
+
+  noteTaskChange(): void {
+    this.resyncWake.raise();
+    this.watchWake.raise();
   }
 
   beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation> {
@@ -115,7 +132,7 @@ export class ProjectMounts implements MountHooks, Runnable {
       const warnings: string[] = [];
       for (const mount of distinctVolumes(volumeMountsOf(task))) {
         const { source: volume, project } = mount;
-        if (project.filesId === '') continue;
+        if (project.filesId === '' || this.volumes.wasJustCompared(volume, project.filesId)) continue;
         const [set, forced] = [await this.store.read(project), await this.store.granted({ ...project, volume })];
         const unapplied = await this.volumes.compare({ ...project, volume, set, forced }, within);
         if (unapplied?.conflicts.length) warnings.push(describeConflicts(unapplied.conflicts, folderOfVolume(mount)));
@@ -175,6 +192,7 @@ export class ProjectMounts implements MountHooks, Runnable {
         onChanged();
       }
       await clock.sleep(RESYNC_PERIOD_MS, signal);
+      if (watched.length === 0) await this.watchWake.wait(IDLE_MS, signal);
     }
   }
 
@@ -200,6 +218,7 @@ export class ProjectMounts implements MountHooks, Runnable {
         });
       }
       await clock.sleep(pauseMs, signal);
+      if (this.outdatedMounts().length === 0) await this.resyncWake.wait(IDLE_MS, signal);
     }
   }
 
@@ -212,14 +231,14 @@ export class ProjectMounts implements MountHooks, Runnable {
         ({ task, mount }) =>
           task.status.state === 'running' && task.desiredState === 'running' && mount.project.filesId === filesId,
       );
-      return isSettled && filesId && this.volumes.lastFills.get(name)?.filesId !== filesId ? (all[0]?.mount ?? []) : [];
+      return isSettled && filesId && this.volumes.lastFills.get(name) !== filesId ? (all[0]?.mount ?? []) : [];
     });
   }
 
   private async translate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation> {
     const { spec } = creation;
     if (!spec.mounts.some(({ project }) => project)) return creation;
-    const { local, engine } = this.parts;
+    const { local } = this.parts;
     for (const files of sentFilesOf(task.spec)) await this.fetch(task, files, signal);
     const user = await this.userOf(spec.image, task, signal);
     const { ApiVersion } = await local.json<{ ApiVersion: string }>({ path: '/version', signal });
@@ -231,7 +250,6 @@ export class ProjectMounts implements MountHooks, Runnable {
         files.push({ source: await this.sentPathOf(project, volume?.subpath ?? '', user), target, isShared: true });
         continue;
       }
-      if (project?.filesId) await this.store.unpack(project, await engine.containerRoot(signal));
       if (project && !readOnly && (await this.prepareHostFolder(mount, user, signal)))
         labels[NEW_VOLUME_LABEL] ??= mount.source;
       if (project?.pin) {

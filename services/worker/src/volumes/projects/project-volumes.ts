@@ -3,16 +3,18 @@ import { posix } from 'node:path';
 import { idOfSet } from '@skep/adapter-docker/transfer';
 import type { Mount, ProjectMount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { NOTHING_UNAPPLIED, type SentFilesKey, STACK_LABEL, type Unapplied } from '@skep/objects';
-import { type FileOwner, timeoutSignal } from '@skep/ports';
+import { deepEqual, NOTHING_UNAPPLIED, STACK_LABEL, type Unapplied } from '@skep/objects';
+import { type Clock, type FileOwner, timeoutSignal } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import { linkScript } from './fill-scripts.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
-import { compareVolume, type Comparison, fillVolume, listVolume, type Shell } from './volume-fill.ts';
+import { compareVolume, type Comparison, type Fill, fillVolume, listVolume, type Shell } from './volume-fill.ts';
+import { hasNoEdits, isFilled, isLinked } from './volume-glance.ts';
 import { isFileWritten } from './written-files.ts';
 
 const TREE = '/files';
 const INSPECT_MS_MAX = 3_000;
+const COMPARISON_AGE_MS_MAX = 30_000;
 
 export type VolumeMount = Mount & { readonly project: ProjectMount };
 
@@ -20,6 +22,7 @@ export interface ProjectVolumesDependencies {
   readonly local: HelperEngine;
   readonly store: FileStore;
   readonly clusterId: string;
+  readonly clock: Clock;
   /** This node's tasks that have not ended. */
   readonly liveTasks: () => readonly Task[];
 }
@@ -40,9 +43,10 @@ export function volumeMountsOf({ spec }: Task): readonly VolumeMount[] {
 
 /** The volumes that stand for a project's writable files and folders on this node. */
 export class ProjectVolumes {
-  /** By volume name, the set of files that this process last copied into it, and whether all of it was applied. */
-  readonly lastFills = new Map<string, SentFilesKey & { readonly isWhole: boolean }>();
+  /** By volume name, the ID of the files that this process last gave it. */
+  readonly lastFills = new Map<string, string>();
   private readonly parts: ProjectVolumesDependencies;
+  private readonly lastCompared = new Map<string, { readonly filesId: string; readonly atMs: number }>();
   private readonly mountpoints = new Map<string, string>();
   private readonly turns = new Map<string, Promise<unknown>>();
 
@@ -51,14 +55,24 @@ export class ProjectVolumes {
   }
 
   async compare(what: VolumeKey & Omit<Comparison, 'clusterId'>, signal: AbortSignal): Promise<Unapplied | undefined> {
-    const last = this.lastFills.get(what.volume);
-    const hasSet = last?.isWhole && last.stack === what.stack && last.filesId === idOfSet(what.set);
-    if (hasSet && what.forced.length === 0) return NOTHING_UNAPPLIED;
-    return this.read(what, signal, (shell) => compareVolume(shell, { ...what, clusterId: this.parts.clusterId }));
+    const comparison = { ...what, clusterId: this.parts.clusterId };
+    const found = await this.read<Unapplied>(what, signal, async (folder, open) =>
+      (await hasNoEdits(folder, comparison)) ? NOTHING_UNAPPLIED : open((shell) => compareVolume(shell, comparison)),
+    );
+    const atMs = this.parts.clock.monotonicMs();
+    if (deepEqual(found, NOTHING_UNAPPLIED)) this.lastCompared.set(what.volume, { filesId: idOfSet(what.set), atMs });
+    else this.lastCompared.delete(what.volume);
+    return found;
+  }
+
+  /** Whether a comparison has just found that all of these files can be applied, as a deploy's does. */
+  wasJustCompared(volume: string, filesId: string): boolean {
+    const last = this.lastCompared.get(volume);
+    return last?.filesId === filesId && this.parts.clock.monotonicMs() - last.atMs < COMPARISON_AGE_MS_MAX;
   }
 
   list(key: VolumeKey, signal: AbortSignal): Promise<readonly string[] | undefined> {
-    return this.read(key, signal, (shell) => listVolume(shell, this.parts.clusterId));
+    return this.read(key, signal, (_, open) => open((shell) => listVolume(shell, this.parts.clusterId)));
   }
 
   /**
@@ -83,13 +97,19 @@ export class ProjectVolumes {
   private async read<T>(
     { stack, volume }: VolumeKey,
     signal: AbortSignal,
-    use: (shell: Shell) => Promise<T>,
+    use: (folder: string, open: (inHelper: (shell: Shell) => Promise<T>) => Promise<T>) => Promise<T>,
   ): Promise<T | undefined> {
     const { local } = this.parts;
-    const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
-    if (found?.Labels?.[STACK_LABEL] !== stack || Object.keys(found.Options ?? {}).length > 0) return undefined;
+    const found = await this.findPlain(volume, signal);
+    if (found?.Labels?.[STACK_LABEL] !== stack) return undefined;
     const volumes = [{ name: volume, target: SHELL_DIRECTORY, readOnly: true }];
-    return this.inTurn(volume, () => withShell(local, { volumes }, signal, use));
+    return this.inTurn(volume, () => use(found.Mountpoint, (work) => withShell(local, { volumes }, signal, work)));
+  }
+
+  /** Undefined also for a volume with driver options. */
+  private async findPlain(volume: string, signal: AbortSignal): Promise<VolumeJson | undefined> {
+    const found = await this.parts.local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
+    return Object.keys(found?.Options ?? {}).length > 0 ? undefined : found;
   }
 
   /**
@@ -100,31 +120,39 @@ export class ProjectVolumes {
     { isWanted, ...users }: { readonly owner: FileOwner; readonly root: FileOwner; readonly isWanted?: () => boolean },
     signal: AbortSignal,
   ): Promise<void> {
-    const { local, store, clusterId, liveTasks } = this.parts;
+    const { store, clusterId, liveTasks } = this.parts;
     return this.inTurn(name, async () => {
       if (isWanted?.() === false) return;
       const grant = { ...project, volume: name };
       const forced = await store.granted(grant);
       const set = project.filesId === '' ? undefined : await store.read(project);
-      const binds = set === undefined ? [] : [{ source: await store.unpack(project, users.root), target: TREE }];
       const subpaths = liveTasks()
         .flatMap(volumeMountsOf)
         .filter((one) => one.source === name && one.project.filesId === project.filesId)
         .flatMap(({ volume, project: { isFile } }) => (volume?.subpath ? [{ path: volume.subpath, isFile }] : []));
-      const volumes = [{ name, target: SHELL_DIRECTORY, readOnly: false }];
       const writers = liveTasks().filter((task) =>
         volumeMountsOf(task).some((one) => one.source === name && !one.readOnly),
       );
       const isShared = new Set(writers.map(({ serviceId }) => serviceId)).size > 1;
+      const fill = { ...users, set, forced, clusterId, subpaths, isShared };
       this.lastFills.delete(name);
-      // The same ID for each fill of the volume ends one that a crashed worker has left running.
-      const operationId = createHash('sha256').update(name).digest('hex');
-      const { conflicts } = await withShell(local, { volumes, binds, operationId }, signal, (shell) =>
-        fillVolume(shell, { ...users, set, forced, clusterId, subpaths, isShared, tree: TREE }),
-      );
+      const folder = (await this.findPlain(name, signal))?.Mountpoint;
+      if (!folder || !(await isFilled(folder, fill))) await this.fillInHelper(grant, fill, signal);
       await store.revoke(grant);
-      this.lastFills.set(name, { stack: project.stack, filesId: project.filesId, isWhole: conflicts.length === 0 });
+      this.lastFills.set(name, project.filesId);
     });
+  }
+
+  private fillInHelper({ stack, volume }: VolumeKey, fill: Omit<Fill, 'offer'>, signal: AbortSignal): Promise<unknown> {
+    const { local, store } = this.parts;
+    const volumes = [{ name: volume, target: SHELL_DIRECTORY, readOnly: false }];
+    // The same ID for each fill of the volume ends one that a crashed worker has left running.
+    const operationId = createHash('sha256').update(volume).digest('hex');
+    return store.lend(stack, (source, put) =>
+      withShell(local, { volumes, binds: [{ source, target: TREE }], operationId }, signal, (shell) =>
+        fillVolume(shell, { ...fill, offer: (entries) => put(entries).then(() => TREE) }),
+      ),
+    );
   }
 
   /**
@@ -150,8 +178,11 @@ export class ProjectVolumes {
   async link(mount: Mount, signal: AbortSignal): Promise<void> {
     const { dir, base } = posix.parse(await this.linkPathOf(mount, signal));
     const binds = [{ source: dir, target: SHELL_DIRECTORY, writable: true }];
-    const script = linkScript(mount.volume?.subpath ?? '', base);
-    await this.inTurn(mount.source, () => withShell(this.parts.local, { binds }, signal, (shell) => shell(script)));
+    const path = mount.volume?.subpath ?? '';
+    await this.inTurn(mount.source, async () => {
+      if (await isLinked(`${dir}/_data/${path}`, `${dir}/${base}`)) return;
+      await withShell(this.parts.local, { binds }, signal, (shell) => shell(linkScript(path, base)));
+    });
   }
 
   private inTurn<T>(volume: string, work: () => Promise<T>): Promise<T> {

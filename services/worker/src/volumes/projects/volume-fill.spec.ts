@@ -7,6 +7,7 @@ import { ancestorsOf } from '@skep/objects';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { linkScript } from './fill-scripts.ts';
 import { compareVolume, fillVolume } from './volume-fill.ts';
+import { hasNoEdits, isFilled, isLinked } from './volume-glance.ts';
 import { isFileWritten } from './written-files.ts';
 
 const { uid, gid } = userInfo();
@@ -29,6 +30,8 @@ function aVolume() {
   // A real sync would wait for whatever else the machine writes.
   const run = (script, cwd = path) =>
     execFileSync('sh', ['-e'], { cwd, input: `sync() { :; }\n${script}`, encoding: 'utf8', stdio: 'pipe' });
+  /** For each fill, whether the worker would have run it. */
+  const helpers = [];
   async function deploy(files, { forced = [], kept = [], onScript = (_) => {}, subpaths = [] } = {}) {
     const tree = fs.mkdtempSync(`${top}/tree-`);
     write(tree, files ?? {});
@@ -41,9 +44,23 @@ function aVolume() {
       digest: createHash('sha256').update(text).digest('hex'),
     }));
     const set = files && { version: 1, kept, entries: [...folders, ...entries] };
-    const fill = { set, tree, forced, subpaths, clusterId: 'c', owner: { uid, gid }, root: { uid, gid } };
+    const fill = {
+      set,
+      offer: async () => tree,
+      forced,
+      subpaths,
+      clusterId: 'c',
+      owner: { uid, gid },
+      root: { uid, gid },
+    };
     const unapplied = set && (await compareVolume(async (script) => run(script), fill));
+    // Whatever a test does, a helper that the worker would leave out must have had nothing to do.
+    const state = () => run('find . -printf "%p %i %m %U %T@\\n"');
+    const before = (await isFilled(path, fill)) && state();
+    if (set && (await hasNoEdits(path, fill))) expect(unapplied).toEqual({ conflicts: [], databases: [] });
     await fillVolume(async (script) => (onScript(script), run(script)), fill);
+    if (before) expect(state()).toBe(before);
+    helpers.push(!before);
     return Object.values(unapplied ?? {}).flat();
   }
   const read = () =>
@@ -53,7 +70,7 @@ function aVolume() {
         .filter(Boolean)
         .map((name) => [name, fs.readFileSync(`${path}/${name}`, 'utf8')]),
     );
-  return { top, path, run, deploy, read, write: (files) => write(path, files) };
+  return { top, path, helpers, run, deploy, read, write: (files) => write(path, files) };
 }
 
 describe.runIf(process.platform === 'linux')('a fill', () => {
@@ -116,6 +133,25 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     expect(await volume.deploy(second)).toEqual(named);
     await volume.deploy(second);
     expect(volume.read()).toEqual(expected);
+  });
+
+  it('needs a helper only for an edit, an overwrite, a missing subpath or another volume', async () => {
+    const volume = aVolume();
+    await volume.deploy({ a: '1' });
+    volume.write({ a: 'own', b: 'own' });
+    await volume.deploy({ a: '1' });
+    await volume.deploy({ a: '1' }, { forced: ['a'] });
+    for (const _ of [1, 2]) await volume.deploy({ a: '2' });
+    for (const _ of [1, 2]) await volume.deploy({ a: '2' }, { subpaths: [{ path: 'd', isFile: false }] });
+    volume.run('find . -mindepth 1 -delete; chmod 755 .');
+    await volume.deploy({ a: '2' });
+    expect(volume.helpers).toEqual([true, false, true, true, false, true, false, true]);
+  });
+
+  it('of a volume for data needs a helper only once', async () => {
+    const volume = aVolume();
+    for (const _ of [1, 2]) await volume.deploy(undefined);
+    expect(volume.helpers).toEqual([true, false]);
   });
 
   it('overwrites a database only by its own name, and drops its journal', async () => {
@@ -220,6 +256,9 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     run(linkScript('a', 'link'), top);
     await deploy({ a: '2' }, { subpaths: [{ path: 'a', isFile: true }] });
     expect(run('cat ../link')).toBe('2');
+    expect(await isLinked(`${top}/_data/a`, `${top}/link`)).toBe(true);
+    run('cp a new; mv new a');
+    expect(await isLinked(`${top}/_data/a`, `${top}/link`)).toBe(false);
     run('ln -s a b; ln -s .. up');
     for (const path of ['b', 'up/link'])
       expect(() => run(linkScript(path, 'other'), top)).toThrow('not a regular file');

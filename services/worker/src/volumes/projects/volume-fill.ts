@@ -12,6 +12,7 @@ import {
   type FileSet,
   type MergeInput,
   NOTHING_UNAPPLIED,
+  type SentEntry,
   toFileSet,
   type Unapplied,
 } from '@skep/objects';
@@ -31,8 +32,8 @@ export interface Comparison {
 export interface Fill extends Omit<Comparison, 'set'> {
   /** Undefined for a volume that only holds data. */
   readonly set: FileSet | undefined;
-  /** Where the shell finds the set's files. */
-  readonly tree: string;
+  /** Puts these entries of the set where the shell finds them, and resolves with that folder. Modes do not matter. */
+  readonly offer: (entries: readonly SentEntry[]) => Promise<string>;
   /** The container's user if it writes to the volume, and otherwise `root`. Both are IDs on the host. */
   readonly owner: FileOwner;
   readonly root: FileOwner;
@@ -67,9 +68,8 @@ export async function fillVolume(shell: Shell, fill: Fill): Promise<Unapplied> {
   const { root, subpaths } = fill;
   const found = await survey(shell, fill.clusterId);
   const { record, use } = found;
-  const keepsOwner = fill.owner.uid === root.uid || (fill.isShared && record?.uid !== root.uid);
-  const { uid, gid } = record && keepsOwner ? record : fill.owner;
-  const owner = { uid, gid };
+  const owner = ownerAfter(record, fill);
+  const { uid } = owner;
   // A task without files must not start on those of an interrupted first fill.
   const set = fill.set ?? (record?.isNew ? toFileSet([]) : undefined);
   const unapplied = set ? await applyEdits(shell, { ...fill, set, owner }, found) : NOTHING_UNAPPLIED;
@@ -85,6 +85,25 @@ export async function fillVolume(shell: Shell, fill: Fill): Promise<Unapplied> {
   }
   for (const { path, isFile } of subpaths) await shell(scripts.subpathScript(path, isFile, owner));
   return unapplied;
+}
+
+/** The owner that the fill gives to new files. */
+export function ownerAfter(record: FillRecord | undefined, { owner, root, isShared }: Omit<Fill, 'offer'>): FileOwner {
+  const keepsOwner = owner.uid === root.uid || (isShared && record?.uid !== root.uid);
+  const { uid, gid } = record && keepsOwner ? record : owner;
+  return { uid, gid };
+}
+
+/** Whether a finished fill has given the volume this set. */
+export function hasSet({ entries: base, adopted, pending, isNew }: FillRecord, { set, forced }: Comparison): boolean {
+  return (
+    !pending && !isNew && editsOf({ base, adopted, wanted: wantedOf(base, set), use: 'written', forced }).length === 0
+  );
+}
+
+function wantedOf(base: readonly SentEntry[] | undefined, set: FileSet): readonly SentEntry[] {
+  const kept = new Set(set.kept);
+  return [...(base?.filter(({ path }) => kept.has(path)) ?? []), ...set.entries];
 }
 
 async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }: Survey): Promise<Unapplied> {
@@ -104,7 +123,8 @@ async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }
   const found = await lookAt(shell, input);
   const { applied, base, adopted, ...unapplied } = computeMerge(input, found);
   if (applied.length > 0) {
-    await shell(scripts.stageScript(applied, fill.tree, owner));
+    const tree = await fill.offer(applied.flatMap(({ after }) => after ?? []));
+    await shell(scripts.stageScript(applied, tree, owner));
     if (!deepEqual(computeMerge(input, await lookAt(shell, input)).applied, applied)) {
       await shell(scripts.UNSTAGE_SCRIPT);
       throw new Interruption('a container has changed the files meanwhile');
@@ -129,9 +149,7 @@ async function inputOf(
   const { pending = [], adopted = [] } = record ?? {};
   const begun = pending.map(({ path, after }) => ({ path, isData: after?.kind === 'file' && after.isData === true }));
   const base = record && computeSettledBase(record.entries, pending, await readContents(shell, begun));
-  const kept = new Set(set.kept);
-  const wanted = [...(base?.filter(({ path }) => kept.has(path)) ?? []), ...set.entries];
-  return { base, adopted, wanted, use, forced };
+  return { base, adopted, wanted: wantedOf(base, set), use, forced };
 }
 
 async function survey(shell: Shell, clusterId: string): Promise<Survey> {

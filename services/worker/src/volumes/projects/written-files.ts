@@ -22,9 +22,9 @@ export async function isFileWritten(folder: string, clusterId: string): Promise<
 }
 
 /** Reads only a small regular file, because a container may have replaced it with a link or a FIFO. */
-async function readSmall(path: string): Promise<Buffer> {
+export async function readSmall(path: string, bytesMax = WATCHED_BYTES_MAX): Promise<Buffer> {
   const found = await fs.lstat(path);
-  if (!found.isFile() || found.size > WATCHED_BYTES_MAX) throw new Error(`${path} is not a small file`);
+  if (!found.isFile() || found.size > bytesMax) throw new Error(`${path} is not a small file`);
   const file = await fs.open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   const { buffer, bytesRead } = await file.read(Buffer.alloc(found.size)).finally(() => file.close());
   return buffer.subarray(0, bytesRead);
