@@ -64,6 +64,13 @@ describe('a new assignment', () => {
     });
   });
 
+  it('is inspected once before its creation, once after each change, and once for their events', async () => {
+    const world = await World.create();
+    const inspect = vi.spyOn(world.engine, 'inspectContainer');
+    await world.assign(task('t1'));
+    expect([world.state('t1'), inspect.mock.calls.length]).toEqual(['running', 4]);
+  });
+
   it("to an engine's own network is none of the network agent's business", async () => {
     const world = await World.create();
     const on = (target: string): Partial<Task> => ({

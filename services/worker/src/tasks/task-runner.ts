@@ -133,6 +133,8 @@ export class TaskRunner {
   private readonly createdAtMs: number;
   /** Set if its container exited with 0 while no worker was watching: whether it may have been told to stop. */
   private wasStoppedUnwatched: boolean | undefined;
+  /** The inspection with which the last step ended, for the round that follows it at once. */
+  private latest: ContainerInspection | undefined;
   private earlyProbes: Promise<void> | undefined;
   private hasPassedEarly = false;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
@@ -311,6 +313,8 @@ export class TaskRunner {
 
   /** Inspects the container and takes one step. Returns the longest wait before the next round; 0 for none. */
   private async round(signal: AbortSignal): Promise<number> {
+    const { latest } = this;
+    this.latest = undefined;
     this.maybeTellKills();
     const remainingMs = this.retryAtMs - this.parts.clock.monotonicMs();
     if (remainingMs > 0 && !this.orderChanged) return Math.min(remainingMs, await this.lookWithoutEngine());
@@ -319,7 +323,7 @@ export class TaskRunner {
     const containerId = this.current.container?.containerId ?? '';
     let container: ContainerInspection | undefined;
     try {
-      container = this.takeEnd() ?? (await findContainer(this.parts, this.assigned, containerId, signal));
+      container = this.takeEnd() ?? latest ?? (await findContainer(this.parts, this.assigned, containerId, signal));
       if (container?.status === 'running') this.seen = container;
       if (container?.status === 'exited') await this.checkUnwatchedEnd(container, signal);
       this.absence.end();
@@ -379,7 +383,9 @@ export class TaskRunner {
       const outcome = await this.perform(step, container, signals);
       this.failures = 0;
       this.setStatus(advance(this.progress, outcome, this.nowMs()));
-      return this.pauseAfter(step, this.current !== before);
+      const pauseMs = this.pauseAfter(step, this.current !== before);
+      if (pauseMs > 0) this.latest = undefined;
+      return pauseMs;
     } catch (error) {
       // Ended from outside: by the process, or by an order that made the step pointless. Nothing failed.
       if (signal.aborted || stop.signal.aborted) return 0;
@@ -414,6 +420,7 @@ export class TaskRunner {
         const created = await findContainer(parts, assigned, id, signals.process);
         const warnings = [warning, await findDataWarning(parts, assigned, created, signals.step)];
         if (parts.hooks?.mounts) warnings.push(...(await parts.hooks.mounts.findWarnings(assigned, signals.step)));
+        this.latest = created;
         return { kind: 'prepared', container: this.toFacts(created), warning: warnings.filter(Boolean).join('; ') };
       }
       case 'start': {
@@ -421,6 +428,7 @@ export class TaskRunner {
         const started = await startContainer(parts, assigned, container, signals);
         parts.outputs?.note(this.taskId, started);
         if (started?.status === 'running') this.attachedRun = runOf(started);
+        this.latest = started;
         if (started?.health === 'starting') this.earlyProbes ??= this.probeEarly(started, signals.process);
         return { kind: 'observed', container: this.toFacts(started) };
       }
