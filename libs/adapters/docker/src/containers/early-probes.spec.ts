@@ -6,8 +6,12 @@ const UNSET = { test: [], intervalMs: 0, timeoutMs: 0, startPeriodMs: 0, startIn
 const test = ['CMD', 'ok'];
 const data = { type: 'volume', source: 'data', target: '/data/' };
 
-function creationOf({ own, mounts = [], labels = {} }) {
-  return { spec: { ...emptyContainerSpec('web:1'), mounts, health: own && { ...UNSET, ...own } }, labels };
+function creationOf({ own, mounts = [], labels = {}, isReplacement = true }) {
+  return {
+    spec: { ...emptyContainerSpec('web:1'), mounts, health: own && { ...UNSET, ...own } },
+    labels,
+    isReplacement,
+  };
 }
 
 describe('early probes', () => {
@@ -40,6 +44,13 @@ describe('early probes', () => {
     { what: 'a frequent check', own: { test, intervalMs: 200 } },
     { what: 'equal intervals', own: { test, intervalMs: 9_000, startIntervalMs: 9_000 } },
     { what: 'a new volume', own: { test }, labels: { 'com.skep.new-volume': 'data' } },
+    {
+      what: 'no predecessor',
+      own: { test },
+      mounts: [data],
+      isReplacement: false,
+      image: { Volumes: { '/data': {} } },
+    },
     { what: "an image's volume", own: { test }, image: { Volumes: { '/data': {} } } },
   ])('are not given to a container with $what', ({ image, ...given }) => {
     const creation = creationOf(given);

@@ -26,7 +26,7 @@ export function withEarlyProbes(
   const own = spec.health ?? UNSET;
   // The engine takes each field that is not set from the image.
   const { Test, Interval = 0, StartPeriod = 0, StartInterval = 0 } = image?.Healthcheck ?? {};
-  if ((own.test[0] ?? Test?.[0] ?? 'NONE') === 'NONE' || hasNewVolume(creation, image)) return creation;
+  if ((own.test[0] ?? Test?.[0] ?? 'NONE') === 'NONE' || mayInitialise(creation, image)) return creation;
   const intervalMs = own.intervalMs || Interval / 1e6 || ENGINE_INTERVAL_MS;
   const periodMs = own.startPeriodMs || StartPeriod / 1e6;
   const givenMs = own.startIntervalMs || StartInterval / 1e6;
@@ -42,9 +42,13 @@ export function withEarlyProbes(
   return { ...creation, spec: { ...spec, health: { ...own, startPeriodMs, startIntervalMs } } };
 }
 
-/** PostgreSQL and MySQL initialise a volume with a temporary server, which passes their usual checks. */
-function hasNewVolume({ spec: { mounts }, labels }: ContainerCreation, image: ImageJson['Config']): boolean {
-  const isNamed = (target: string): boolean =>
-    mounts.some((one) => one.source !== '' && posix.resolve('/', one.target) === posix.resolve('/', target));
-  return NEW_VOLUME_LABEL in labels || !Object.keys(image?.Volumes ?? {}).every(isNamed);
+/**
+ * PostgreSQL and MySQL initialise a volume with a temporary server, which passes their usual checks. A volume that
+ * exists may still be empty, as for the load of a dump, unless an earlier task had it.
+ */
+function mayInitialise({ spec, labels, isReplacement }: ContainerCreation, image: ImageJson['Config']): boolean {
+  const isKept = (target: string): boolean =>
+    isReplacement === true &&
+    spec.mounts.some((one) => one.source !== '' && posix.resolve('/', one.target) === posix.resolve('/', target));
+  return NEW_VOLUME_LABEL in labels || !Object.keys(image?.Volumes ?? {}).every(isKept);
 }
