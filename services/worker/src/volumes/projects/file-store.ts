@@ -11,7 +11,6 @@ import { idOfSet, requireRoom } from '@skep/adapter-docker/transfer';
 import {
   ancestorsOf,
   type FileSet,
-  filePathsIn,
   filesIn,
   filesKeyOf,
   isDigest,
@@ -30,12 +29,6 @@ export interface Grant {
   readonly stack: string;
   readonly overwriteId: string;
   readonly volume: string;
-}
-
-interface Tree {
-  readonly folder: string;
-  readonly set: FileSet;
-  readonly owner: FileOwner;
 }
 
 export class FileStore {
@@ -109,17 +102,6 @@ export class FileStore {
       this.unpacking.get(tree) ?? this.writing(files.stack, work).finally(() => this.unpacking.delete(tree));
     this.unpacking.set(tree, unpacked);
     return unpacked;
-  }
-
-  /**
-   * Unpacks a new set for the users of its earlier versions, so that a `stop-first` update does not wait for that. Any
-   * tree that has one of its paths counts as such a version.
-   */
-  async unpackAhead(files: SentFilesKey): Promise<void> {
-    const paths = new Set(filePathsIn(await this.read(files)));
-    for (const { set, owner } of await this.treesOf(files.stack)) {
-      if (filePathsIn(set).some((path) => paths.has(path))) await this.unpack(files, owner);
-    }
   }
 
   /** Lends an empty folder, and a function that puts entries there. Their files are the blobs, and must only be read. */
@@ -196,11 +178,7 @@ export class FileStore {
   }
 
   private async createTree(files: SentFilesKey, { uid, gid }: FileOwner, tree: string): Promise<void> {
-    const twins = new Map<string, string>();
-    for (const { set, owner, folder } of await this.treesOf(files.stack)) {
-      if (owner.uid !== uid || owner.gid !== gid) continue;
-      for (const file of filesIn(set)) twins.set(identityOf(file), `${folder}/${file.path}`);
-    }
+    const twins = await this.unpackedFiles(files.stack, `${uid}-${gid}`);
     const draft = draftOf(tree);
     const fresh: SentFile[] = [];
     const folders = await layOut(draft, (await this.read(files)).entries, async (file, path) => {
@@ -221,15 +199,17 @@ export class FileStore {
     await fs.rename(draft, tree);
   }
 
-  private async treesOf(stack: string): Promise<readonly Tree[]> {
-    const trees: Tree[] = [];
+  /** Where the trees of this owner have each file, by its identity. */
+  private async unpackedFiles(stack: string, owner: string): Promise<ReadonlyMap<string, string>> {
+    const paths = new Map<string, string>();
     for (const name of await namesIn(this.pathOf(stack, 'trees'))) {
-      const [filesId = '', uid, gid] = name.split('-');
-      if (!this.has({ stack, filesId })) continue;
-      const owner = { uid: Number(uid), gid: Number(gid) };
-      trees.push({ folder: this.pathOf(stack, 'trees', name), set: await this.read({ stack, filesId }), owner });
+      const [filesId = ''] = name.split('-');
+      if (name !== `${filesId}-${owner}` || !this.has({ stack, filesId })) continue;
+      const tree = this.pathOf(stack, 'trees', name);
+      for (const file of filesIn(await this.read({ stack, filesId })))
+        paths.set(identityOf(file), `${tree}/${file.path}`);
     }
-    return trees;
+    return paths;
   }
 
   private async writing<T>(stack: string, write: () => Promise<T>): Promise<T> {

@@ -53,20 +53,6 @@ it('restores a recorded set in one reading, to a node that has some of its files
   expect(readFileSync(`${await target.store.unpack({ stack: 'shop', filesId }, userInfo())}/f39`, 'utf8')).toBe('f39');
 });
 
-it('unpacks an edit ahead, only for the users of that folder, and copies only what has changed', async () => {
-  const { top, send, store } = aNode();
-  const unpack = (set) => store.unpack({ stack: 'shop', filesId: idOfSet(set) }, userInfo());
-  const trees = () => readdirSync(`${top}/store/shop/trees`).map((name) => name.split('-')[0]);
-  await send(FIRST);
-  const first = await unpack(FIRST);
-  for (const set of [setOf(file('other')), SECOND]) await send(set);
-  expect(trees().sort()).toEqual([FIRST, SECOND].map(idOfSet).sort());
-  const second = await unpack(SECOND);
-  expect(statSync(`${second}/a`).ino).toBe(statSync(`${first}/a`).ino);
-  await store.dropTrees('shop', (key) => key === `shop/${idOfSet(FIRST)}`);
-  expect([trees(), readFileSync(`${second}/a`, 'utf8')]).toEqual([[idOfSet(SECOND)], 'a']);
-});
-
 it('shares no file between trees in which its mode differs', async () => {
   const { send, store } = aNode();
   const modes = [];

@@ -1,7 +1,7 @@
 import { type Duplex, duplexPair } from 'node:stream';
 import { FileChannel, fileReaderOf, type Message, sendFiles, toTransferError } from '@skep/adapter-docker/transfer';
 import type { FilesEnd } from '@skep/contracts';
-import { findSetProblem } from '@skep/objects';
+import { findSetProblem, type SentFilesKey } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import type { ProjectVolumes } from './project-volumes.ts';
@@ -12,7 +12,7 @@ export interface FileTransferDependencies {
   readonly store: FileStore;
   readonly volumes: Pick<ProjectVolumes, 'compare' | 'list'>;
   readonly onKeep: (keys: readonly string[]) => void;
-  readonly onStored: (stack: string) => void;
+  readonly onStored: (files: SentFilesKey) => Promise<void>;
 }
 
 /** The stream for a tunnel to this node's sent files. The managers have checked the caller's right to `end`. */
@@ -60,7 +60,6 @@ async function serve(
     await channel.write({ want: lacking.map(({ digest }) => digest) });
     return fileReaderOf(channel);
   });
-  await store.unpackAhead({ stack, filesId: loadedId });
-  parts.onStored(stack);
+  await parts.onStored({ stack, filesId: loadedId });
   return { loadedId };
 }

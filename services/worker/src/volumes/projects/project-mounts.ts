@@ -8,6 +8,7 @@ import {
   deepEqual,
   describeConflicts,
   describeDatabases,
+  filePathsIn,
   filesIn,
   filesKeyOf,
   folderOfVolume,
@@ -18,6 +19,7 @@ import {
   isTerminal,
   NEW_VOLUME_LABEL,
   remoteHostDataOf,
+  type SentFilesKey,
   sentFilesOf,
 } from '@skep/objects';
 import {
@@ -30,6 +32,7 @@ import {
   type Logger,
   type MountedFile,
   type Runnable,
+  timeoutSignal,
 } from '@skep/ports';
 import { WakeSignal } from '../../base/wake-signal.ts';
 import type { MountHooks } from '../mount-hooks.ts';
@@ -52,6 +55,7 @@ const RESYNC_PERIOD_MS = 1_000;
 const RESYNC_RETRY_MS = 60_000;
 /** Nothing is to be done until a task changes. */
 const IDLE_MS = 60 * 60_000;
+const INSPECT_MS_MAX = 10_000;
 const USERS_MAX = 200;
 /** Marks a container that mounts single files of volumes through hard links, because its engine lacks subpaths. */
 const LINKS_LABEL = 'com.skep.file-links';
@@ -102,12 +106,35 @@ export class ProjectMounts implements MountHooks, Runnable {
       some.flatMap(({ spec }) => sentFilesOf(spec).map(filesKeyOf));
     const mounted = (): readonly string[] => keysOf(this.liveTasks());
     const onKeep = (keep: readonly string[]): void => void store.sweep(keep, mounted, clock.wallTimeMs()).catch(warn);
-    const onStored = (stack: string): void => {
+    const onStored = async (files: SentFilesKey): Promise<void> => {
+      await this.unpackAhead(files);
       onChanged();
       // A new release makes the one before the running one obsolete. Until then, a rollback would need it at once.
-      store.dropTrees(stack, (key) => keysOf(tasks()).includes(key) && !mounted().includes(key)).catch(warn);
+      store.dropTrees(files.stack, (key) => keysOf(tasks()).includes(key) && !mounted().includes(key)).catch(warn);
     };
     return openFileTransfer({ store, volumes, onKeep, onStored }, end);
+  }
+
+  /**
+   * Unpacks a new set for the containers that mount an earlier version, so that a `stop-first` update does not wait for
+   * that. Any set that has one of its paths counts as such a version.
+   */
+  private async unpackAhead(files: SentFilesKey): Promise<void> {
+    const { local, tasks } = this.parts;
+    const paths = new Set(filePathsIn(await this.store.read(files)));
+    const latest = new Map(tasks().flatMap((task) => (task.status.container ? [[task.serviceId, task] as const] : [])));
+    for (const task of latest.values()) {
+      for (const { project } of task.spec.container.mounts.filter(isSentMount)) {
+        if (project?.stack !== files.stack || !this.store.has(project)) continue;
+        if (!filePathsIn(await this.store.read(project)).some((path) => paths.has(path))) continue;
+        const signal = timeoutSignal(INSPECT_MS_MAX);
+        // The container may be gone.
+        const user = await imageIdOf(local, task.status.container?.containerId ?? '', signal)
+          .then((image) => this.userOf(image, task, signal))
+          .catch(() => undefined);
+        if (user !== undefined) await this.store.unpack(files, user);
+      }
+    }
   }
 
   noteTaskChange(): void {
