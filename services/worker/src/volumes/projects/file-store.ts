@@ -104,7 +104,7 @@ export class FileStore {
     return unpacked;
   }
 
-  /** Lends an empty folder, and a function that puts entries there. Their files are the blobs, and must only be read. */
+  /** Lends an empty folder, and a function that puts entries there. Their files are the blobs: only read them. */
   lend<T>(
     stack: string,
     use: (folder: string, put: (entries: readonly SentEntry[]) => Promise<void>) => Promise<T>,
