@@ -8,7 +8,6 @@ import type { SourceNode } from './source/source-node.ts';
 import { serviceSchema } from './service-schema.ts';
 import type { ServiceDocument } from './service-document.ts';
 import { type VolumeDocument, volumeSchema } from './volume-document.ts';
-import { Ajv, type ErrorObject } from 'ajv';
 
 /** A schema violation. `part` is `key` if the key at the path is wrong rather than its value. */
 export interface ShapeProblem {
@@ -21,18 +20,6 @@ const GIVEN_LENGTH_MAX = 60;
 /** Keys and values of Compose that are about Windows containers: nobody should look for a slip of the pen. */
 const WINDOWS_WORDS: readonly unknown[] = ['credential_spec', 'isolation', 'npipe'];
 const WINDOWS_ONLY = 'is only for Windows containers, which Skep does not run. Remove it.';
-
-const ajv = new Ajv({
-  allErrors: true,
-  verbose: true,
-  allowUnionTypes: true,
-  strictRequired: false,
-  // Each command recompiles the schemas, and these steps cost more than the check itself.
-  meta: false,
-  validateSchema: false,
-  code: { optimize: false },
-  keywords: ['expected', 'support', 'isFileMode', 'hasExtensions', 'holdsAnchors'],
-});
 
 /** The document with the types of its schema, or everything that is wrong with its shape. */
 export type CheckedShape<T> =
@@ -47,81 +34,74 @@ export const checkFileShape = shapeCheck<FileDocument>(fileSchema, 'apply');
 
 /** A function that converts YAML to the types of the schema and validates the result. */
 export function shapeCheck<T>(schema: Schema, dialect: Dialect): (node: SourceNode) => CheckedShape<T> {
-  // Compiling is slow, and a file uses few keys. So each key's schema is compiled when a document first has it.
-  const properties = Object.entries(propertiesOf(schema));
-  const outline = { ...schema, properties: Object.fromEntries(properties.map(([key]) => [key, true])) };
   return (node) => {
     const { value, warnings, refusals } = coerce(node, schema, dialect);
-    const given = new Map(typeof value === 'object' ? Object.entries(value ?? {}) : []);
-    const errors = [
-      ...errorsOf(outline, value, ''),
-      ...properties.flatMap(([key, own]) =>
-        given.get(key) === undefined ? [] : errorsOf(own, given.get(key), `/${key}`),
-      ),
+    const problems = [
+      ...refusals.map(({ path, text }): ShapeProblem => ({ path, part: 'key', text: `${formatPath(path)} ${text}` })),
+      ...problemsOf(value, schema, []),
     ];
-    if (errors.length + refusals.length === 0) return { document: value as T, warnings };
-    return {
-      problems: [
-        ...refusals.map(({ path, text }): ShapeProblem => ({ path, part: 'key', text: `${formatPath(path)} ${text}` })),
-        ...errors.map((error) => describe(error, value)),
-      ],
-    };
+    return problems.length === 0 ? { document: value as T, warnings } : { problems };
   };
 }
 
-/** `pointer` is the value's place in its document. Ajv keeps what it has compiled, by the schema's identity. */
-function errorsOf(schema: Schema, value: unknown, pointer: string): readonly ErrorObject[] {
-  const validate = ajv.compile(schema);
-  if (validate(value)) return [];
-  return (validate.errors ?? []).map((error) => ({ ...error, instancePath: pointer + error.instancePath }));
+function problemsOf(value: unknown, schema: Schema, path: DocumentPath): readonly ShapeProblem[] {
+  const choices = schema['enum'] as readonly unknown[] | undefined;
+  if (choices !== undefined && !choices.includes(value)) return [wrongChoice(value, choices, path)];
+  if (!fits(value, schema)) {
+    const name = path.length === 0 ? 'document' : formatPath(path);
+    return [{ path, part: 'value', text: `${name}: ${wrongValue(value)}. Expected ${String(schema['expected'])}.` }];
+  }
+  if (Array.isArray(value))
+    return value.flatMap((item, index) => problemsOf(item, (schema['items'] ?? {}) as Schema, [...path, index]));
+  return typeof value === 'object' && value !== null
+    ? problemsOfKeys(new Map(Object.entries(value)), schema, path)
+    : [];
 }
 
-function describe(error: ErrorObject, document: unknown): ShapeProblem {
-  const path = toPath(error.instancePath, document);
-  const where = path.length === 0 ? '' : ` in ${formatPath(path)}`;
-  const params = error.params as Readonly<Record<string, unknown>>;
-  switch (error.keyword) {
-    case 'additionalProperties': {
-      const key = String(params['additionalProperty']);
-      if (WINDOWS_WORDS.includes(key))
-        return { path: [...path, key], part: 'key', text: `key "${key}" ${WINDOWS_ONLY}` };
-      const allowed = Object.keys((error.parentSchema?.['properties'] ?? {}) as object);
-      const nearest = nearestWord(key, allowed);
-      // A service knows some forty keys: all of them would hide the one that was meant.
-      const hint = nearest === undefined ? `Expected one of ${allowed.join(', ')}.` : `Did you mean "${nearest}"?`;
-      return { path: [...path, key], part: 'key', text: `unknown key "${key}"${where}. ${hint}` };
-    }
-    case 'required':
-      return {
+function fits(value: unknown, { type, pattern }: Schema): boolean {
+  if (typeof value === 'string' && typeof pattern === 'string' && !new RegExp(pattern).test(value)) return false;
+  const own = value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
+  return [type ?? own].flat().some((one) => one === own || (one === 'integer' && Number.isInteger(value)));
+}
+
+function problemsOfKeys(given: ReadonlyMap<string, unknown>, schema: Schema, path: DocumentPath): ShapeProblem[] {
+  const properties = propertiesOf(schema);
+  const others = (schema['additionalProperties'] ?? {}) as Schema | false;
+  const missing = ((schema['required'] ?? []) as readonly string[]).filter((key) => !given.has(key));
+  const check = (key: string, own: Schema): readonly ShapeProblem[] => problemsOf(given.get(key), own, [...path, key]);
+  return [
+    ...missing.map(
+      (key): ShapeProblem => ({
         path,
         part: 'value',
-        text: `required key "${String(params['missingProperty'])}" is missing${where}. Add it.`,
-      };
-    case 'enum': {
-      if (WINDOWS_WORDS.includes(error.data)) {
-        return { path, part: 'value', text: `${formatPath(path)}: ${quoted(error.data)} ${WINDOWS_ONLY}` };
-      }
-      const values = (params['allowedValues'] as readonly unknown[]).join(', ').replace(/, ([^,]*)$/, ' or $1');
-      return { path, part: 'value', text: `${formatPath(path)}: ${wrongValue(error.data)}. Expected ${values}.` };
-    }
-    default: {
-      const expected = String(error.parentSchema?.['expected'] ?? error.message);
-      const name = path.length === 0 ? 'document' : formatPath(path);
-      return { path, part: 'value', text: `${name}: ${wrongValue(error.data)}. Expected ${expected}.` };
-    }
-  }
+        text: `required key "${key}" is missing${within(path)}. Add it.`,
+      }),
+    ),
+    ...[...given.keys()]
+      .filter((key) => !Object.hasOwn(properties, key))
+      .flatMap((key) => (others === false ? [unknownKey(key, Object.keys(properties), path)] : check(key, others))),
+    ...Object.entries(properties).flatMap(([key, own]) => (given.has(key) ? check(key, own) : [])),
+  ];
 }
 
-/** From a JSON pointer. Whether a part is an index shows in the document. */
-function toPath(pointer: string, document: unknown): DocumentPath {
-  const path: (string | number)[] = [];
-  let at = document;
-  for (const raw of pointer.split('/').slice(1)) {
-    const step = raw.replaceAll('~1', '/').replaceAll('~0', '~');
-    path.push(Array.isArray(at) ? Number(step) : step);
-    at = typeof at === 'object' && at !== null ? (at as Readonly<Record<string, unknown>>)[step] : undefined;
-  }
-  return path;
+function unknownKey(key: string, allowed: readonly string[], path: DocumentPath): ShapeProblem {
+  if (WINDOWS_WORDS.includes(key)) return { path: [...path, key], part: 'key', text: `key "${key}" ${WINDOWS_ONLY}` };
+  const nearest = nearestWord(key, allowed);
+  // A service knows some forty keys: all of them would hide the one that was meant.
+  const hint = nearest === undefined ? `Expected one of ${allowed.join(', ')}.` : `Did you mean "${nearest}"?`;
+  return { path: [...path, key], part: 'key', text: `unknown key "${key}"${within(path)}. ${hint}` };
+}
+
+function wrongChoice(value: unknown, choices: readonly unknown[], path: DocumentPath): ShapeProblem {
+  const expected = choices.join(', ').replace(/, ([^,]*)$/, ' or $1');
+  const problem = WINDOWS_WORDS.includes(value)
+    ? `${quoted(value)} ${WINDOWS_ONLY}`
+    : `${wrongValue(value)}. Expected ${expected}.`;
+  return { path, part: 'value', text: `${formatPath(path)}: ${problem}` };
+}
+
+function within(path: DocumentPath): string {
+  return path.length === 0 ? '' : ` in ${formatPath(path)}`;
 }
 
 function wrongValue(data: unknown): string {

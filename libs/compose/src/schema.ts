@@ -2,7 +2,10 @@
 // "Expected …" in an error message. Compose's short and long forms are union types: `properties` and `items` only apply
 // to values of their own type, so no `oneOf` is needed, and each problem is reported once.
 
-/** A JSON schema for ajv, with the extra keyword `expected`. */
+/**
+ * A JSON schema with the extra keyword `expected`. Only `type`, `enum`, `pattern`, `items`, `properties`,
+ * `additionalProperties` and `required` are checked.
+ */
 export type Schema = Readonly<Record<string, unknown>>;
 
 /** The keys of a mapping, each with a one-line description for the reference documentation. */
