@@ -2,7 +2,7 @@ import type { Annotations } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { LIST_FORMATS, type ListFlags } from './format.ts';
-import { compareNames } from './name-order.ts';
+import { nameOrder } from './name-order.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 
 /** The filters of a listing: for each name, a test of an object against the filter's value. */
@@ -62,6 +62,7 @@ export const ANNOTATED_FILTERS = {
 
 /** Sorts by name in natural order: web-2 comes before web-10. Managers list by ID. */
 export function sortByName<T>(objects: readonly T[], nameOf: (object: T) => string): readonly T[] {
+  const compareNames = nameOrder();
   return objects.toSorted((a, b) => compareNames(nameOf(a), nameOf(b)));
 }
 

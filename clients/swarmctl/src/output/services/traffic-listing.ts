@@ -1,12 +1,13 @@
 import type { FailedRequest, TrafficRow } from '@skep/contracts';
 import { describeAge } from '../formatting/age.ts';
 import type { Listing } from '../formatting/format.ts';
-import { compareNames } from '../formatting/name-order.ts';
+import { nameOrder } from '../formatting/name-order.ts';
 
 const UNKNOWN = '-';
 
 /** One frame of `swarmctl stats --by route`, ordered by route. */
 export function trafficListing(unordered: readonly TrafficRow[]): Listing {
+  const compareNames = nameOrder();
   const rows = unordered.toSorted((a, b) => compareNames(a.route, b.route));
   return {
     header: ['ROUTE', 'SERVICE', 'REQUESTS/S', '4XX', '5XX', 'MEDIAN', 'P95'],

@@ -1,7 +1,7 @@
 import type { UsageGrouping, UsageRow } from '@skep/contracts';
 import { formatCompactBytes } from '@skep/objects';
 import { type Listing, shortId } from '../formatting/format.ts';
-import { compareNames } from '../formatting/name-order.ts';
+import { nameOrder } from '../formatting/name-order.ts';
 
 const UNKNOWN = '-';
 const NANO_CPUS_PER_PERCENT = 10_000_000;
@@ -12,6 +12,7 @@ export function usageListing(
   grouping: UsageGrouping,
   nodeNames: ReadonlyMap<string, string>,
 ): Listing {
+  const compareNames = nameOrder();
   const rows = unordered.toSorted((a, b) => compareNames(a.name, b.name) || compareNames(a.id, b.id));
   const isTask = grouping === 'task';
   return {
