@@ -147,6 +147,20 @@ it.each([8, 80])('takes a fixed number of round trips with %i unchanged services
   }
 });
 
+it('asks for the services of other stacks once in a deploy, and without their statuses', async () => {
+  await deploy(1);
+  const requests = [];
+  stubs.listServices = (request) => {
+    requests.push(request);
+    const services = [...manager.services.values()];
+    return { services, statuses: [], nextPageToken: '' };
+  };
+  await tripsOf('stack deploy shop');
+  expect(requests.filter(({ labels }) => labels['com.docker.stack.namespace'] !== 'shop')).toMatchObject([
+    { withoutStatuses: true },
+  ]);
+});
+
 it('learns without another call that an unchanged stack still answers errors', async () => {
   await deploy(1);
   const newest = { stack: 'shop', number: 3, state: 'failed', error: '', failedPaths: { items: ['/'] } };

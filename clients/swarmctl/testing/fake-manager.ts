@@ -255,8 +255,10 @@ export class FakeManager {
         const service = byReference(reference);
         return { service, status: statusOf(service) };
       },
-      listServices: async ({ pageToken }) => {
-        const all = [...this.services.values()];
+      listServices: async ({ labels, pageToken }) => {
+        const all = [...this.services.values()].filter(({ spec }) =>
+          Object.entries(labels).every(([name, value]) => spec.annotations.labels[name] === value),
+        );
         const index = Number(pageToken || '0');
         const page = all.slice(index, index + this.servicesPerPage);
         const nextPageToken = index + page.length < all.length ? String(index + page.length) : '';

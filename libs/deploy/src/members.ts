@@ -24,5 +24,6 @@ export function stackOf({ spec }: Named): string | undefined {
 
 /** All services of the cluster, by `keyOf`. */
 export async function servicesByKey(control: Control): Promise<ReadonlyMap<string, Service>> {
-  return new Map((await listServices(control)).map(({ service }) => [keyOf(service), service]));
+  const listed = await listServices(control, { withoutStatuses: true });
+  return new Map(listed.map(({ service }) => [keyOf(service), service]));
 }

@@ -1,5 +1,4 @@
 import type { StackRevision } from '@skep/contracts';
-import { stackOf } from '@skep/deploy';
 import { isOneOff } from '@skep/objects';
 import { escapeLine } from '../cli/escape.ts';
 import type { Terminal } from '../cli/terminal.ts';
@@ -41,8 +40,8 @@ export async function waitForRelease(
       if (waiting.detach || revision.state === 'failed' || revision.state === 'superseded') return revision;
       // A quiet wait shows no progress, but must warn of a success that answers 5xx.
       if (!waiting.quiet || revision.state === 'succeeded') {
-        shown ??= (await listServices(connection.control))
-          .filter(({ service }) => stackOf(service) === stack && !service.retiring && !isOneOff(service))
+        shown ??= (await listServices(connection.control, { stack }))
+          .filter(({ service }) => !service.retiring && !isOneOff(service))
           .map(({ service }) => ({ service, unchanged: true }));
         watch ??= new ServiceWatch(connection, shown, { quiet: waiting.quiet, summarises: true }, terminal);
         await watch.look(shown, 0, createdAtMs);

@@ -1,4 +1,5 @@
 import type { Network, Node, Service, ServiceStatus, Task, TaskState, Volume } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
 import { type Control, READ } from './control.ts';
 import { failedWith } from './failed-call.ts';
 
@@ -36,12 +37,21 @@ export interface ListedService {
   readonly status: ServiceStatus;
 }
 
+export interface ServiceSelection {
+  /** Default: the services of all stacks and of none. */
+  readonly stack?: string;
+  readonly withStates?: true;
+  /** Every status counts no tasks, which spares the manager going through them. */
+  readonly withoutStatuses?: true;
+}
+
 export async function listServices(
   control: Control,
-  options: { readonly withStates?: true } = {},
+  { stack, ...options }: ServiceSelection = {},
 ): Promise<readonly ListedService[]> {
+  const labels = stack === undefined ? {} : { [STACK_LABEL]: stack };
   const pages = await readPages((pageToken) =>
-    control.listServices({ references: [], labels: {}, pageSize: 0, pageToken, ...options }, READ),
+    control.listServices({ references: [], labels, pageSize: 0, pageToken, ...options }, READ),
   );
   return pages.flatMap((page) =>
     page.services.map((service, index) => ({

@@ -34,7 +34,7 @@ export function addStackLs(parent: Command, terminal: Terminal): void {
     checkListFormat(flags);
     await withConnection(addressFor(command, terminal), async ({ control }) => {
       const counts = new Map<string, number>();
-      for (const { service } of await listServices(control)) {
+      for (const { service } of await listServices(control, { withoutStatuses: true })) {
         const name = stackOf(service);
         if (name !== undefined) counts.set(name, (counts.get(name) ?? 0) + 1);
       }

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { stackOf } from '@skep/deploy';
 import type { Command } from 'commander';
 import { failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -66,8 +65,8 @@ async function followStack(
   track(stream({ ...range, services: ids, tasks: [] }));
   for (let known = ids; await delay(LIST_PERIOD_MS, true, { signal: over.signal }).catch(() => false); ) {
     // If the managers stay away, the streams fail and say so.
-    const listed = await listServices(control).catch(() => undefined);
-    const current = listed?.filter(({ service }) => stackOf(service) === stack).map(({ service }) => service.id);
+    const listed = await listServices(control, { stack }).catch(() => undefined);
+    const current = listed?.map(({ service }) => service.id);
     const added = current?.filter((id) => !known.includes(id)) ?? [];
     known = current ?? known;
     if (added.length > 0) track(stream({ ...fromStart, services: added, tasks: [] }).catch(unlessRemoved));

@@ -4,7 +4,7 @@ import { type HostMount, sentConfigOf } from '@skep/compose';
 import type { HostPathFinding } from '@skep/contracts';
 import { DeployError, type Problem } from '@skep/deploy';
 import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
-import { isCheckablePath, isSystemPath, pathWithin, stackOfSpec } from '@skep/objects';
+import { isCheckablePath, isSystemPath, pathWithin } from '@skep/objects';
 import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -101,8 +101,8 @@ async function readCluster(
   { control, volumePins }: Connection,
   stack: string,
 ): Promise<Pick<MountFacts, 'running' | 'tasks' | 'nodes' | 'volumes'>> {
-  const [{ nodes }, listed] = await Promise.all([listNodes(control), listServices(control)]);
-  const services = listed.map(({ service }) => service).filter(({ spec }) => stackOfSpec(spec) === stack);
+  const [{ nodes }, listed] = await Promise.all([listNodes(control), listServices(control, { stack })]);
+  const services = listed.map(({ service }) => service);
   const running = new Map(services.map(({ spec }) => [spec.annotations.name, spec]));
   const [tasks, { volumes }] = await Promise.all([
     services.length === 0 ? [] : listTasks(control, { services: services.map(({ id }) => id) }),

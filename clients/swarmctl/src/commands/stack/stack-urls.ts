@@ -1,4 +1,3 @@
-import { stackOf } from '@skep/deploy';
 import { isFailedCall } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -26,9 +25,7 @@ export async function printUrls(
 }
 
 async function readAddresses({ control, proxy }: Connection, stack: string): Promise<StackAddresses> {
-  const services = (await listServices(control)).filter(
-    ({ service }) => stackOf(service) === stack && !service.retiring,
-  );
+  const services = (await listServices(control, { stack })).filter(({ service }) => !service.retiring);
   const hasRoutes = services.some(({ service }) => service.spec.routes?.items.length);
   const hasPorts = services.some(({ service }) => service.endpoint?.ports.length);
   const [listed, proxied, nodes] = await Promise.all([
