@@ -51,12 +51,12 @@ export async function withContest(
   }
 }
 
-/** For set-up, which the systems can do side by side. */
+/** For what the systems can do side by side, such as set-up. */
 export async function eachOf<System extends Orchestrator>(
   systems: readonly System[],
-  prepare: (system: System) => Promise<unknown>,
+  act: (system: System) => Promise<unknown>,
 ): Promise<void> {
-  await Promise.all(systems.map(prepare));
+  await Promise.all(systems.map(act));
 }
 
 /** Waits until each engine has `count` running containers and no others. */

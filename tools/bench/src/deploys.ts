@@ -12,7 +12,7 @@ const FOLDER_SIZES = [10, 1_000];
 const FILE_BYTES = 20_000;
 const TIMEOUT_MS = 180_000;
 
-/** One `stack deploy` that changes a variable. It mostly waits, so a single round is enough. */
+/** One `stack deploy` that changes a variable. It mostly waits, so the rivals run side by side. */
 export async function benchHealthCheck(): Promise<void> {
   console.log('\n## A release with a health check\n\nTwo replicas on one node, with a route in Skep. One round.');
   const image = await buildTestImage();
@@ -29,11 +29,13 @@ export async function benchHealthCheck(): Promise<void> {
     };
     await eachOf(systems, (system) => deploy(system, '1', { interval: '1s' }));
     const table = new Table(systems);
-    for (const system of systems) {
+    const release = async (system: Orchestrator): Promise<void> => {
       const elapsed = await startStopwatch();
       await deploy(system, '2', {});
       table.add("`stack deploy`, with Docker's default interval", system, elapsed(), 's');
-    }
+    };
+    await release(systems[0]);
+    await eachOf(systems.slice(1), release);
     console.log(table.toString());
   });
 }

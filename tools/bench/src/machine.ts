@@ -16,8 +16,9 @@ export async function describeMachine(): Promise<void> {
   const versionOf = async (program: string): Promise<string | undefined> =>
     /\d+(\.\d+)+/.exec(await mustRunCommand([program, '--version']))?.[0];
   const versions = await Promise.all([node, 'dockerd', 'docker'].map(versionOf));
+  const processor = `${cpus().length} × ${cpus()[0]?.model}`;
   console.log(`
 | Processor | Linux | Node.js | Docker Engine | Docker CLI | \`node -e 0\` |
 |---|---|---|---|---|---|
-| ${cpus().length} × ${cpus()[0]?.model} | ${release()} | ${versions.join(' | ')} | ${median(timesMs).toFixed(0)} ms |`);
+| ${processor} | ${release()} | ${versions.join(' | ')} | ${median(timesMs).toFixed(0)} ms |`);
 }

@@ -13,7 +13,8 @@ const SCENARIOS = [
 ];
 
 /** From the start of `service create --detach` until the engines have started its containers. */
-export async function benchReplicas({ rounds, slowRounds }: BenchOptions): Promise<void> {
+export async function benchReplicas(options: BenchOptions): Promise<void> {
+  const [rounds, slowRounds] = [Math.min(options.rounds, 5), options.slowRounds];
   console.log(`\n## Starting containers\n\nThree managers, median of ${rounds} rounds, or ${slowRounds} for 30.`);
   const image = await buildTestImage();
   await withContest({ images: [image], nodeCount: 3 }, async ({ systems }) => {
