@@ -240,8 +240,8 @@ describe('a machine under systemd', () => {
     const none = '0000000000000000';
     expect(rights('manager-rights')).toEqual({ CapEff: none, CapBnd: none, NoNewPrivs: '1', Seccomp: '2' });
     // CHOWN 0, DAC_READ_SEARCH 2, KILL 5, NET_BIND_SERVICE 10, NET_ADMIN 12, NET_RAW 13, SYS_PTRACE 19, SYS_ADMIN 21.
-    // For HAProxy: SETGID 6, SETUID 7, SETPCAP 8, SYS_CHROOT 18.
-    const worker = [0n, 2n, 5n, 10n, 12n, 13n, 19n, 21n, 6n, 7n, 8n, 18n]
+    // For HAProxy: SETGID 6, SETUID 7, SETPCAP 8, SYS_CHROOT 18. For project files: FOWNER 3.
+    const worker = [0n, 2n, 5n, 10n, 12n, 13n, 19n, 21n, 6n, 7n, 8n, 18n, 3n]
       .reduce((mask, bit) => mask | (1n << bit), 0n)
       .toString(16)
       .padStart(16, '0');
