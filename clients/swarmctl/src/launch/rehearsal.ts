@@ -9,7 +9,6 @@ import { run } from '../program.ts';
  * later process, so none of them may read a user's file or draw a random number.
  */
 const COMMANDS = ['service --help', 'stack --help', 'service ls', 'stack ls', 'node ls', 'status'];
-/** Reading it compiles the schema of Compose files, which is otherwise a third of a deploy's work. */
 const COMPOSE =
   'services:\n  web:\n    image: "web:1"\n    ports: ["80:80"]\n    volumes: [data:/data]\nvolumes:\n  data:\n';
 /** With all that they contain. Empty answers have none of them. */
