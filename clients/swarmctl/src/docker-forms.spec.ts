@@ -1,5 +1,4 @@
 import { aCluster, aNode, anId } from '@skep/objects/testing';
-import { rm } from 'node:fs/promises';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../testing/captured-terminal.ts';
@@ -26,7 +25,7 @@ describe('a worker node', () => {
 
   it('names a manager when it has no manager socket, and still answers info', async () => {
     await manager.listenAsWorker();
-    await rm(manager.address.replace('unix://', ''));
+    await manager.removeSockets();
     expect(await run('node ls')).toMatchObject({ code: 4, err: expect.stringContaining(advice) as unknown });
     expect((await run('info')).out).toMatch(/Role: +worker\n.*\nManager address: +10\.0\.0\.1:2377/);
   });

@@ -162,6 +162,11 @@ export class FakeManager {
     await this.server.listenUnix(`${this.directory}/worker.sock`);
   }
 
+  /** As on a machine without a manager process. */
+  async removeSockets(): Promise<void> {
+    for (const name of ['manager.sock', 'manager-calls.sock']) await rm(`${this.directory}/${name}`);
+  }
+
   /** Until this is called, the manager does not serve Stacks. */
   serveStacks(handlers: RpcHandlers<StacksMethods>): void {
     this.server.addService<StacksMethods>('Stacks', handlers, () => undefined);

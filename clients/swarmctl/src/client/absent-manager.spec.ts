@@ -1,5 +1,4 @@
-import { rm, writeFile } from 'node:fs/promises';
-import { callsSocketBeside } from '@skep/adapter-grpc/local';
+import { writeFile } from 'node:fs/promises';
 import { problemFileBeside } from '@skep/base';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
@@ -20,7 +19,7 @@ it.each([
     manager.localNode = { getLocalStatus: async () => status };
     if (worker !== undefined) await manager.listenAsWorker();
     const socketPath = manager.address.replace('unix://', '');
-    for (const socket of [socketPath, callsSocketBeside(socketPath)]) await rm(socket);
+    await manager.removeSockets();
     if (problem !== '') await writeFile(problemFileBeside(socketPath), problem);
     const { code, err } = await runCommandLine(['status'], { environment: { SKEP_HOST: manager.address } });
     expect({ code, err }).toEqual({ code: 4, err: expect.stringContaining(advice) });
