@@ -33,6 +33,7 @@ export class MemoryReplicatedStore implements ReplicatedStore {
   private readonly sizes = new ObjectSizes(this.view);
   private readonly clock: Pick<Clock, 'wallTimeMs'>;
   private readonly listeners = new Set<(commit: CommitEvent) => void>();
+  private readonly memberListeners = new Set<() => void>();
   private readonly leadershipListeners = new Set<(leadership: Leadership) => void>();
   private present: Leadership = LEADING;
   private configuration: readonly ManagerMember[] = [];
@@ -73,6 +74,7 @@ export class MemoryReplicatedStore implements ReplicatedStore {
 
   setMembers(members: readonly ManagerMember[]): void {
     this.configuration = members;
+    for (const listener of this.memberListeners) listener();
   }
 
   async propose(change: Change): Promise<ApplyOutcome> {
@@ -112,6 +114,11 @@ export class MemoryReplicatedStore implements ReplicatedStore {
   onLeadershipChange(listener: (leadership: Leadership) => void): () => void {
     this.leadershipListeners.add(listener);
     return () => this.leadershipListeners.delete(listener);
+  }
+
+  onMembersChange(listener: () => void): () => void {
+    this.memberListeners.add(listener);
+    return () => this.memberListeners.delete(listener);
   }
 
   members(): readonly ManagerMember[] {

@@ -32,8 +32,6 @@ export interface ControllerDependencies extends LoopDependencies, LeaderKnowledg
 
 /** The one key of decisions that read all objects. */
 const EVERYTHING = ['everything'];
-/** The Raft configuration changes without an event of the store, so it is polled. */
-const MANAGER_ROLES_PERIOD_MS = 500;
 
 /** The leader's loops for services, in the order in which a new one passes through them, and for the cluster. */
 export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
@@ -184,26 +182,23 @@ function isOrderedOnDownNode(event: EventOf<'task'>, view: StoreView): boolean {
 }
 
 function managerRoles(store: ReplicatedStore): KeyedDecision {
-  return wholeView(
+  const decision = wholeView(
     'manager-roles',
-    (event) => event.kind === 'node' && event.action === 'created',
-    (view, nowMs) => ({
-      changes: computeManagerRoles(view, store.members()),
-      requeueAtMs: nowMs + MANAGER_ROLES_PERIOD_MS,
-    }),
+    (event) =>
+      event.kind === 'node' && (event.action !== 'updated' || !deepEqual(event.object.manager, event.previous.manager)),
+    (view) => ({ changes: computeManagerRoles(view, store.members()) }),
   );
+  return { ...decision, followsMembers: true };
 }
 
 /** Members say what they support in the raft configuration. */
 function featureLevel(store: ReplicatedStore): KeyedDecision {
-  return wholeView(
+  const decision = wholeView(
     'feature-level',
-    () => false,
-    (view, nowMs) => ({
-      changes: computeLevelRaise(view, store.members()),
-      requeueAtMs: nowMs + MANAGER_ROLES_PERIOD_MS,
-    }),
+    (event) => event.kind === 'cluster',
+    (view) => ({ changes: computeLevelRaise(view, store.members()) }),
   );
+  return { ...decision, followsMembers: true };
 }
 
 function encryptionStage(): KeyedDecision {

@@ -75,5 +75,7 @@ export interface ReplicatedStore {
   leadership(): Leadership;
   onLeadershipChange(listener: (leadership: Leadership) => void): () => void;
   members(): readonly ManagerMember[];
+  /** Calls back when `members` may differ in more than who is reachable. */
+  onMembersChange(listener: () => void): () => void;
   position(): RaftPosition;
 }

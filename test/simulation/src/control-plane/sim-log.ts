@@ -136,6 +136,10 @@ export class TermStore implements ReplicatedStore {
     return () => undefined;
   }
 
+  onMembersChange(): () => void {
+    return () => undefined;
+  }
+
   members(): readonly ManagerMember[] {
     return [
       {

@@ -1,6 +1,7 @@
 import type { Message, RaftId } from '@skep/raft';
 import { INBOX_MESSAGES_MAX, TICKS_WAITING_MAX } from './limits.ts';
 import type { ReceivedSnapshot } from './received-snapshot.ts';
+import type { TickPace } from './tick-pace.ts';
 
 /** Something that happened outside the loop, other than messages and ticks. */
 export type InboxEvent =
@@ -18,17 +19,23 @@ const NOTHING: readonly never[] = [];
  * from a peer, of which there are a handful, or from one of the driver's own tasks.
  */
 export class Inbox {
+  private readonly pace: TickPace;
   private messages: Message[] = [];
   private events: InboxEvent[] = [];
   private ticks = 0;
   private isRung = false;
   private ring: (() => void) | undefined;
 
+  constructor(pace: TickPace) {
+    this.pace = pace;
+  }
+
   /** All or nothing, so that their order is kept. */
   pushMessages(messages: readonly Message[]): boolean {
     if (this.messages.length + messages.length > INBOX_MESSAGES_MAX) return false;
     for (const message of messages) this.messages.push(message);
-    this.wake();
+    this.pace.noteMessages(messages);
+    this.notify();
     return true;
   }
 
@@ -37,15 +44,15 @@ export class Inbox {
     this.wake();
   }
 
-  pushTick(): void {
-    this.ticks += 1;
-    this.wake();
+  pushTicks(count: number): void {
+    this.ticks += count;
+    this.notify();
   }
 
   /** Wakes the loop for work that is kept elsewhere: proposals, reads, the end. */
   wake(): void {
-    this.isRung = true;
-    if (this.ring !== undefined) this.ringSoon(this.ring);
+    this.pace.noteWork();
+    this.notify();
   }
 
   /** Resolves once something is there, in a later turn of the event loop. For the one loop. */
@@ -79,6 +86,11 @@ export class Inbox {
     const ticks = Math.min(this.ticks, TICKS_WAITING_MAX);
     this.ticks = 0;
     return ticks;
+  }
+
+  private notify(): void {
+    this.isRung = true;
+    if (this.ring !== undefined) this.ringSoon(this.ring);
   }
 
   /** Whatever arrives in this turn of the event loop goes into one batch. */

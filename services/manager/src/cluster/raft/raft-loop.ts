@@ -1,6 +1,7 @@
 import { encodeMember, type MemberAddress } from '@skep/adapter-manager-state';
 import { nextTurn } from '@skep/adapter-system';
 import { assertNever, mustExist } from '@skep/base';
+import { deepEqual } from '@skep/objects';
 import type { RaftTransport, RaftTransportEvents } from '@skep/ports';
 import {
   type Entry,
@@ -40,6 +41,7 @@ import { type ReceivedSnapshot, SnapshotIntake } from './received-snapshot.ts';
 import type { RecoveredMember } from './recovered-member.ts';
 import { ReplicationErrors } from './replication-errors.ts';
 import { Snapshots } from './snapshots.ts';
+import { TickPace } from './tick-pace.ts';
 
 /**
  * The one loop that touches the core, but for `stepDown`. Everyone else only puts things where it finds them:
@@ -55,7 +57,7 @@ export class RaftLoop {
   readonly state: AppliedState;
   readonly raw: RawNode;
   readonly transport: RaftTransport;
-  readonly inbox = new Inbox();
+  readonly inbox: Inbox;
   readonly proposals: Proposals;
   readonly reads: ReadBarriers;
   readonly snapshots: Snapshots;
@@ -68,6 +70,8 @@ export class RaftLoop {
   private readonly log: MemoryLog;
   private readonly writer: LogWriter;
   private readonly commitNotices: CommitNotices;
+  private readonly pace: TickPace;
+  private readonly memberListeners = new Set<() => void>();
   private readonly quorum = new QuorumWatch();
   private readonly learners = new CatchUpWatch();
   private readonly news: LeadershipNotifier;
@@ -86,6 +90,8 @@ export class RaftLoop {
     this.state = member.state;
     this.log = member.log;
     this.hard = member.hardState;
+    this.pace = new TickPace(options.clock, options.tickPeriodMs ?? RAFT_DEFAULTS.tickPeriodMs);
+    this.inbox = new Inbox(this.pace);
     this.writer = new LogWriter(member, options.clock, this.observer);
     this.raw = new RawNode(coreConfig(options, member.raftId), member.log, member.state.index);
     this.commitNotices = new CommitNotices({ clock: options.clock, raw: this.raw, inbox: this.inbox });
@@ -156,12 +162,25 @@ export class RaftLoop {
     return this.news.subscribe(listener);
   }
 
+  onMembersChange(listener: () => void): () => void {
+    this.memberListeners.add(listener);
+    return () => this.memberListeners.delete(listener);
+  }
+
   members(): readonly ManagerMember[] {
     return this.state.members.list().map(({ raftId, nodeId, address, featureLevel }) => {
       const voter = this.state.confState.voters.includes(raftId);
       const reachable = raftId === this.raftId || this.transport.isConnected(raftId);
       return { raftId, nodeId, address, featureLevel, voter, reachable };
     });
+  }
+
+  /** Waits for the next ticks, and hands them to the loop. */
+  async tick(signal: AbortSignal): Promise<void> {
+    const { role, leader } = this.soft;
+    const isLeader = role === 'leader';
+    const peerIds = isLeader ? [...this.state.members.peersOf(this.raftId).keys()] : [leader];
+    this.inbox.pushTicks(await this.pace.next(this.reads.isEmpty ? peerIds : undefined, isLeader, signal));
   }
 
   /** Works until `end`. Rejects when the disk fails or an invariant does not hold. */
@@ -306,7 +325,8 @@ export class RaftLoop {
     const plain: Message[] = [];
     for (const message of messages) {
       if (message.kind === 'install-snapshot') this.snapshots.send(this.transport, message);
-      else plain.push(message);
+      // Ticks that are taken together make the same heartbeat.
+      else if (message.kind !== 'heartbeat' || !plain.some((sent) => deepEqual(sent, message))) plain.push(message);
     }
     if (plain.length > 0) this.transport.send(plain);
   }
@@ -389,6 +409,7 @@ export class RaftLoop {
 
   private connectPeers(): void {
     this.transport.setPeers(this.state.members.peersOf(this.raftId));
+    for (const listener of this.memberListeners) listener();
   }
 
   private publishLeadership(): void {

@@ -169,6 +169,10 @@ export class RaftNode implements ReplicatedStore, Runnable {
     return this.loop.onLeadershipChange(listener);
   }
 
+  onMembersChange(listener: () => void): () => void {
+    return this.loop.onMembersChange(listener);
+  }
+
   members(): readonly ManagerMember[] {
     return this.loop.members();
   }
@@ -227,6 +231,8 @@ export class RaftNode implements ReplicatedStore, Runnable {
     } finally {
       this.phase = 'stopped';
       this.loop.settleAll();
+      // After a failure, nothing else ends the wait for a tick.
+      this.loop.end();
       await ticking;
       await this.loop.transport.close();
       await this.loop.snapshots.stop();
@@ -240,8 +246,7 @@ export class RaftNode implements ReplicatedStore, Runnable {
 
   private async tick(): Promise<void> {
     while (!this.ended.signal.aborted) {
-      await this.options.clock.sleep(this.tickPeriodMs, this.ended.signal);
-      this.loop.inbox.pushTick();
+      await this.loop.tick(this.ended.signal);
       this.expireWaiting();
       this.maybeStepDown();
     }

@@ -39,6 +39,10 @@ export class ReadBarriers {
     return settle.promise;
   }
 
+  get isEmpty(): boolean {
+    return this.count === 0;
+  }
+
   get hasGathered(): boolean {
     return this.gathered.length > 0;
   }

@@ -8,6 +8,7 @@ import { AppliedState } from './applied-state.ts';
 import { Inbox } from './inbox.ts';
 import { SNAPSHOT_STALL_TIMEOUT_MS } from './limits.ts';
 import { Snapshots } from './snapshots.ts';
+import { TickPace } from './tick-pace.ts';
 
 const ENTRY: Entry = { kind: 'empty', term: 1, index: 1, data: new Uint8Array(0) };
 const META = { index: 1, term: 1, confState: EMPTY_CONF_STATE };
@@ -19,7 +20,7 @@ let inbox: Inbox;
 let snapshots: Snapshots;
 beforeEach(() => {
   clock = new VirtualClock();
-  inbox = new Inbox();
+  inbox = new Inbox(new TickPace(new VirtualClock(), 100));
   const state = new AppliedState();
   state.apply(ENTRY, () => EMPTY_CONF_STATE);
   const logStore: Pick<LogStore, 'saveSnapshot' | 'openSnapshot' | 'compact'> = {

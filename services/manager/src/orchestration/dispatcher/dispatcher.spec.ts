@@ -5,7 +5,7 @@ import { aSecret } from '@skep/objects/testing';
 import type { Random } from '@skep/ports';
 import { PREVIOUS_RELEASE } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NodeEnd } from '../../../testing/node-end.ts';
@@ -359,6 +359,14 @@ describe('a worker', () => {
     await world.clock.advance(SOON_MS);
     expect(world.end(N2).received.length).toBe(told);
   });
+});
+
+it('wakes about once a second while all nodes are heard from', async () => {
+  const { clock } = await aWorld();
+  await clock.advance(1_000);
+  const sleep = vi.spyOn(clock, 'sleep');
+  await clock.advance(10_000);
+  expect(sleep).toHaveBeenCalledTimes(10);
 });
 
 describe('a leader that was stalled', () => {

@@ -14,6 +14,7 @@ import { type CallContext, type Clock, type Logger, type Random, RpcError, type 
 import type { Change, ChangeEvent, CommitEvent, EventOf, StoreView } from '@skep/store';
 import { removalError } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
+import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { NodeRefusals } from '../../state/node-refusals.ts';
@@ -53,6 +54,8 @@ function checkLimit(what: string, count: number, max: number): void {
 
 /** The interval between liveness checks. It is negligible compared with the grace period. */
 const LIVENESS_PERIOD_MS = 200;
+/** The longest interval, while all nodes are heard from. It bounds the error in the measure of a stall. */
+const CALM_PERIOD_MS_MAX = 1_000;
 /**
  * The limit on concurrent proposals for registrations and node reports. When a thousand nodes connect at once, this
  * keeps the Raft log busy without starving other writers.
@@ -100,6 +103,8 @@ export class Dispatcher implements Runnable {
   private readonly waiting: WaitingNodes;
   /** By node ID, since when a node has had no session and no pending registration. */
   private missedSinceMs = new Map<string, number>();
+  /** The nodes whose sessions have closed since the last liveness check. */
+  private readonly closed = new DirtyKeys();
   private running = false;
   /**
    * The initial sync of the network model. New sessions wait for it, because rejecting thousands of retrying nodes
@@ -277,6 +282,7 @@ export class Dispatcher implements Runnable {
     if (live?.session !== session) return;
     // The next liveness check updates the node's state.
     this.sessions.delete(session.nodeId);
+    this.closed.mark(session.nodeId);
     this.missedSinceMs.set(session.nodeId, graceStartMs(store.view, live.lastHeardAtMs, clock.monotonicMs()));
     this.exposures.wake();
     logger.info('session-closed', { nodeId: session.nodeId, sessionId: session.sessionId });
@@ -363,6 +369,7 @@ export class Dispatcher implements Runnable {
         nowMs: clock.monotonicMs(),
         wallTimeMs: clock.wallTimeMs(),
       };
+      this.closed.take();
       const plan = computeLiveness(store.view, observations, graceMs);
       this.missedSinceMs = plan.missedSinceMs;
       for (const nodeId of plan.expired) {
@@ -371,8 +378,10 @@ export class Dispatcher implements Runnable {
         logger.warn('session-expired', { nodeId });
       }
       await proposeChanges(store, plan.changes, logger);
-      await clock.sleep(LIVENESS_PERIOD_MS, signal);
-      this.discountStall(clock.monotonicMs() - observations.nowMs - LIVENESS_PERIOD_MS);
+      const periodMs = Math.max(LIVENESS_PERIOD_MS, Math.min(plan.calmMs, CALM_PERIOD_MS_MAX));
+      if (periodMs === LIVENESS_PERIOD_MS) await clock.sleep(periodMs, signal);
+      else await this.closed.wait({ clock, durationMs: periodMs }, signal);
+      this.discountStall(clock.monotonicMs() - observations.nowMs - periodMs);
     }
   }
 

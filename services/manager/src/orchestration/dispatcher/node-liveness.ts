@@ -30,6 +30,8 @@ export interface LivenessPlan {
   readonly changes: readonly Change[];
   /** Nodes whose session must be closed because they were silent for the grace period. */
   readonly expired: readonly string[];
+  /** How long the next check can wait, unless a session ends. No node gets near its limit meanwhile. */
+  readonly calmMs: number;
   /** The value to pass to the next check. */
   readonly missedSinceMs: Map<string, number>;
 }
@@ -51,6 +53,8 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
   const lost: LostNode[] = [];
   /** Nodes that are not down yet, but halfway there. */
   let fadingCount = 0;
+  let silentMsMax = 0;
+  let isSettled = waiting.size === 0;
   const expired: string[] = [];
   const missedSinceMs = new Map<string, number>();
   const silenceMaxMs = graceMs + heartbeatStretchMs(view);
@@ -60,6 +64,7 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
     const session = sessions.get(node.id);
     if (session !== undefined) {
       const silentMs = nowMs - session.lastHeardAtMs;
+      silentMsMax = Math.max(silentMsMax, silentMs);
       if (silentMs >= silenceMaxMs) {
         expired.push(node.id);
         lost.push({ node, message: 'no heartbeat' });
@@ -68,6 +73,7 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
     }
     const sinceMs = observations.missedSinceMs.get(node.id) ?? nowMs;
     missedSinceMs.set(node.id, sinceMs);
+    isSettled &&= node.status.state === 'down' && node.status.evictionDelayMs === undefined;
     const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
     if (next?.state === 'down') lost.push({ node, message: next.message });
     else if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
@@ -83,6 +89,7 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
       ...computeEvacuationExpiry(view, wallTimeMs),
     ],
     expired,
+    calmMs: isSettled ? Math.max(0, (silenceMaxMs - silentMsMax) / 3) : 0,
     missedSinceMs,
   };
 }

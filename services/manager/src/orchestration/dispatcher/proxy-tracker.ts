@@ -46,6 +46,7 @@ export class ProxyTracker implements Runnable {
 
   /** Call this for every store event. */
   follow(event: ChangeEvent): void {
+    if (event.kind === 'cluster') this.woken.mark('cluster');
     if (event.kind !== 'task' || !isUnconfirmed(event.object)) return;
     this.awaitingIds.add(event.object.id);
     this.woken.mark('task');
@@ -61,7 +62,7 @@ export class ProxyTracker implements Runnable {
         await proposeChanges(store, [...this.confirmTasks(confirmed), ...this.markNodes(confirmed)], logger);
       } else this.lags.clear();
       if (this.awaitingIds.size > 0 && waitsForPorts(store.view)) await clock.sleep(BUSY_PERIOD_MS, signal);
-      else await this.woken.wait({ clock, durationMs: IDLE_PERIOD_MS }, signal);
+      else await this.woken.wait(waitsForPorts(store.view) ? { clock, durationMs: IDLE_PERIOD_MS } : undefined, signal);
     }
   }
 

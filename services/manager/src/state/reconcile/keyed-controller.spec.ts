@@ -1,7 +1,7 @@
 import type { Logger } from '@skep/ports';
 import type { ChangeEvent, StoreAction, StoreView } from '@skep/store';
 import { anId, aService, eventually, LoopClock, VirtualClock } from '@skep/testing';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
@@ -346,4 +346,16 @@ describe('a controller', () => {
     await expect(controller.run(new AbortController().signal)).rejects.toThrow('a bug');
     expect(store.subscriberCount).toBe(0);
   });
+});
+
+it.each([true, false])('looks again when the members change only if it follows them: %s', async (followsMembers) => {
+  const [store, clock] = [new MemoryReplicatedStore(), new VirtualClock()];
+  const compute = vi.fn(() => ({ changes: [] }));
+  const decision = { name: 'members', followsMembers, keysOf: () => [], allKeys: () => ['all'], compute };
+  await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), async () => {
+    await clock.advance(60_000);
+    store.setMembers([]);
+    await clock.advance(60_000);
+  });
+  expect(compute).toHaveBeenCalledTimes(followsMembers ? 2 : 1);
 });

@@ -21,6 +21,8 @@ export interface KeyedDecision {
   readonly name: string;
   /** Whether one key may be decided on before it is known what became of the changes for another. */
   readonly hasIndependentKeys?: boolean;
+  /** Whether it reads the Raft configuration, which changes without an event. */
+  readonly followsMembers?: boolean;
   /** The keys that an event affects. */
   keysOf(event: ChangeEvent, view: StoreView): readonly string[];
   /**
@@ -131,6 +133,9 @@ export class KeyedController implements Runnable {
         failed.abort(error);
       }
     });
+    const unfollow = this.store.onMembersChange(() => {
+      if (this.decision.followsMembers === true) this.dirty.mark(ALL_KEYS);
+    });
     try {
       await timeSliced(this.initialSync(), { clock: this.clock, signal });
       this.dirty.mark(ALL_KEYS);
@@ -139,6 +144,7 @@ export class KeyedController implements Runnable {
     } finally {
       failed.abort();
       unsubscribe();
+      unfollow();
     }
   }
 
