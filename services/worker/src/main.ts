@@ -8,9 +8,6 @@ import { toReservedRanges } from '@skep/objects';
 import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
 
-/** Most of the program. Each holds the process up while it is loaded, so that names wait for one of them at most. */
-const LARGE_PARTS = [() => import('@skep/adapter-grpc'), () => import('@skep/adapter-x509')];
-
 /** Names come first: containers have nobody else to ask, and to load the rest takes several times as long. */
 async function run(settings: WorkerSettings): Promise<void> {
   const logger = new PinoLogger({ level: settings.logLevel, fields: { process: 'worker' } });
@@ -20,11 +17,10 @@ async function run(settings: WorkerSettings): Promise<void> {
   const ranges = toReservedRanges((await state.loadSettings())?.reservedRange);
   const names = new NodeNames({ host, clock, logger }, state.workerPath, ranges);
   await names.resume();
-  for (const load of LARGE_PARTS) {
-    // What was asked meanwhile is answered.
-    await nextTurn();
-    await load();
-  }
+  // Loading holds the process up, so it happens in two parts. What was asked meanwhile is answered before each.
+  await nextTurn();
+  await import('@skep/adapter-grpc');
+  await nextTurn();
   const { runWorker } = await import('./process/run-worker.ts');
   await runWorker(settings, { state, names, clock, logger });
 }

@@ -1,4 +1,4 @@
-export { describeRoot, isIssuedBy, limitsPathLength } from './issuer.ts';
+export { isIssuedBy, limitsPathLength } from './issuer.ts';
 export {
   createJoinToken,
   isSameSecret,

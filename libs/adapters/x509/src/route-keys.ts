@@ -1,18 +1,5 @@
-// Before @peculiar/x509, whose dependency injection wants it there.
-import 'reflect-metadata';
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
-import {
-  AuthorityKeyIdentifierExtension,
-  BasicConstraintsExtension,
-  type Extension,
-  KeyUsageFlags,
-  KeyUsagesExtension,
-  Pkcs10CertificateRequestGenerator,
-  SubjectAlternativeNameExtension,
-  SubjectKeyIdentifierExtension,
-  X509Certificate,
-  X509CertificateGenerator,
-} from '@peculiar/x509';
+import type { Extension } from '@peculiar/x509';
 import type { KeyAndCertificate } from '@skep/ports';
 import { ALGORITHM, exportKey, importKey, importPublicKey, pem, ROOT_VALIDITY_MS } from './signer.ts';
 
@@ -21,10 +8,11 @@ const ROOT_BACKDATE_MS = 365 * 24 * 3_600_000;
 const COMMON_NAME_LENGTH_MAX = 64;
 
 /** The root of routes with internal TLS. Nodes do not trust it. */
-export function createRouteRoot(clusterId: string, nowMs: number): Promise<KeyAndCertificate> {
+export async function createRouteRoot(clusterId: string, nowMs: number): Promise<KeyAndCertificate> {
+  const { x509 } = await import('./library.ts');
   return createSelfSigned(`Skep routes ${clusterId}`, nowMs, [
-    new BasicConstraintsExtension(true, 0, true),
-    new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
   ]);
 }
 
@@ -34,14 +22,15 @@ export async function createSelfSigned(
   nowMs: number,
   extensions: readonly Extension[] = [],
 ): Promise<KeyAndCertificate> {
+  const { x509 } = await import('./library.ts');
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const certificate = await X509CertificateGenerator.createSelfSigned({
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: [{ CN: [commonName] }],
     keys,
     signingAlgorithm: ALGORITHM,
     notBefore: new Date(nowMs - ROOT_BACKDATE_MS),
     notAfter: new Date(nowMs + ROOT_VALIDITY_MS),
-    extensions: [...extensions, await SubjectKeyIdentifierExtension.create(keys.publicKey)],
+    extensions: [...extensions, await x509.SubjectKeyIdentifierExtension.create(keys.publicKey)],
   });
   return { privateKeyPem: await exportKey(keys.privateKey), certificatePem: pem(certificate.toString('pem')) };
 }
@@ -60,20 +49,22 @@ export function thumbprintOf(keyPem: string): string {
 
 /** A PKCS #10 request for one host, in DER. */
 export async function createHostRequest(host: string, keyPem: string): Promise<Uint8Array> {
+  const { x509 } = await import('./library.ts');
   const publicKeyPem = createPublicKey(keyPem).export({ type: 'spki', format: 'pem' }).toString();
-  const request = await Pkcs10CertificateRequestGenerator.create({
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({
     name: host.length <= COMMON_NAME_LENGTH_MAX ? [{ CN: [host] }] : [],
     keys: { privateKey: await importKey(keyPem), publicKey: await importPublicKey(publicKeyPem) },
     signingAlgorithm: ALGORITHM,
-    extensions: [new SubjectAlternativeNameExtension([{ type: 'dns', value: host }])],
+    extensions: [new x509.SubjectAlternativeNameExtension([{ type: 'dns', value: host }])],
   });
   return new Uint8Array(request.rawData);
 }
 
 /** How ACME names the first certificate of a chain (RFC 9773, section 4.1). Undefined if it lacks the issuer's ID. */
-export function renewalIdOf(chainPem: string): string | undefined {
-  const certificate = new X509Certificate(chainPem);
-  const keyId = certificate.getExtension(AuthorityKeyIdentifierExtension)?.keyId;
+export async function renewalIdOf(chainPem: string): Promise<string | undefined> {
+  const { x509 } = await import('./library.ts');
+  const certificate = new x509.X509Certificate(chainPem);
+  const keyId = certificate.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId;
   if (keyId === undefined) return undefined;
   // As in DER, where a leading zero keeps the number positive.
   const serial = certificate.serialNumber.replace(/^(?=[89a-f])/i, '00');

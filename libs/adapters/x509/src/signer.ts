@@ -1,26 +1,8 @@
-// Before @peculiar/x509, whose dependency injection wants it there.
-import 'reflect-metadata';
 import { X509Certificate as NodeCertificate, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
-import {
-  AuthorityInfoAccessExtension,
-  AuthorityKeyIdentifierExtension,
-  BasicConstraintsExtension,
-  ExtendedKeyUsage,
-  ExtendedKeyUsageExtension,
-  type Extension,
-  type JsonName,
-  KeyUsageFlags,
-  KeyUsagesExtension,
-  PemConverter,
-  Pkcs10CertificateRequest,
-  Pkcs10CertificateRequestGenerator,
-  SubjectAlternativeNameExtension,
-  SubjectKeyIdentifierExtension,
-  X509Certificate,
-  X509CertificateGenerator,
-} from '@peculiar/x509';
+import type { Extension, JsonName, X509Certificate } from '@peculiar/x509';
 import type { CertificateSubject, KeyAndCertificate, Signer } from '@skep/ports';
+import { createRequest } from './request.ts';
 
 export const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
@@ -48,8 +30,9 @@ export class CertificateError extends Error {
 /** Signer with @peculiar/x509 and WebCrypto. Certificates look like Swarm's: CN node id, OU role, O cluster id. */
 export class X509Signer implements Signer {
   async createRoot(_clusterName: string, nowMs: number, generation = 0): Promise<KeyAndCertificate> {
+    const { x509 } = await import('./library.ts');
     const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-    const certificate = await X509CertificateGenerator.createSelfSigned({
+    const certificate = await x509.X509CertificateGenerator.createSelfSigned({
       name: [{ CN: [generation === 0 ? CA_NAME : `${CA_NAME}-${generation}`] }],
       keys,
       signingAlgorithm: ALGORITHM,
@@ -57,18 +40,19 @@ export class X509Signer implements Signer {
       notAfter: new Date(nowMs + ROOT_VALIDITY_MS),
       extensions: [
         // No limit on the path length: each rotation adds a certificate to the chain that leads to this root.
-        new BasicConstraintsExtension(true, undefined, true),
-        new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
-        await SubjectKeyIdentifierExtension.create(keys.publicKey),
+        new x509.BasicConstraintsExtension(true, undefined, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+        await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
       ],
     });
     return { privateKeyPem: await exportKey(keys.privateKey), certificatePem: pem(certificate.toString('pem')) };
   }
 
   async crossSign(issuer: KeyAndCertificate, rootCertificatePem: string): Promise<string> {
-    const signing = new X509Certificate(issuer.certificatePem);
-    const { subjectName, publicKey, notBefore, notAfter } = new X509Certificate(rootCertificatePem);
-    const certificate = await X509CertificateGenerator.create({
+    const { x509 } = await import('./library.ts');
+    const signing = new x509.X509Certificate(issuer.certificatePem);
+    const { subjectName, publicKey, notBefore, notAfter } = new x509.X509Certificate(rootCertificatePem);
+    const certificate = await x509.X509CertificateGenerator.create({
       subject: subjectName,
       issuer: signing.subjectName,
       publicKey,
@@ -77,19 +61,17 @@ export class X509Signer implements Signer {
       notBefore,
       notAfter,
       extensions: [
-        new BasicConstraintsExtension(true, undefined, true),
-        new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
-        await SubjectKeyIdentifierExtension.create(publicKey),
-        await AuthorityKeyIdentifierExtension.create(signing.publicKey),
+        new x509.BasicConstraintsExtension(true, undefined, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+        await x509.SubjectKeyIdentifierExtension.create(publicKey),
+        await x509.AuthorityKeyIdentifierExtension.create(signing.publicKey),
       ],
     });
     return pem(certificate.toString('pem'));
   }
 
   async createRequest(): Promise<{ readonly privateKeyPem: string; readonly requestPem: string }> {
-    const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-    const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm: ALGORITHM });
-    return { privateKeyPem: await exportKey(keys.privateKey), requestPem: pem(request.toString('pem')) };
+    return createRequest();
   }
 
   async issue(
@@ -98,6 +80,7 @@ export class X509Signer implements Signer {
     subject: CertificateSubject,
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string> {
+    const { x509 } = await import('./library.ts');
     const publicKey = await publicKeyOf(requestPem);
     const unit = UNITS[subject.role];
     const names = [unit, subject.nodeId, ...(subject.role === 'manager' ? [CA_NAME] : [])];
@@ -105,10 +88,10 @@ export class X509Signer implements Signer {
       subject: [{ O: [subject.clusterId] }, { OU: [unit] }, { CN: [subject.nodeId] }],
       publicKey,
       extensions: [
-        new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-        new SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
-        ...(root.crossSignedPem === undefined ? [] : [embeddedIssuer(root.crossSignedPem)]),
-        await SubjectKeyIdentifierExtension.create(publicKey),
+        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+        new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
+        ...(root.crossSignedPem === undefined ? [] : [await embeddedIssuer(root.crossSignedPem)]),
+        await x509.SubjectKeyIdentifierExtension.create(publicKey),
       ],
     });
     return pem(certificate.toString('pem'));
@@ -120,11 +103,12 @@ export class X509Signer implements Signer {
     subject: { readonly userId: string; readonly clusterId: string },
     nowMs: number,
   ): Promise<{ readonly certificatePem: string; readonly fingerprint: string }> {
-    const validity = { nowMs, durationMs: new X509Certificate(root.certificatePem).notAfter.getTime() - nowMs };
+    const { x509 } = await import('./library.ts');
+    const validity = { nowMs, durationMs: new x509.X509Certificate(root.certificatePem).notAfter.getTime() - nowMs };
     const certificate = await signLeaf(root, validity, {
       subject: [{ O: [subject.clusterId] }, { OU: [USER_UNIT] }, { CN: [subject.userId] }],
       publicKey: await importPublicKey(publicKeyPem),
-      extensions: [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])],
+      extensions: [new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth])],
     });
     const fingerprint = Buffer.from(await certificate.getThumbprint('SHA-256')).toString('hex');
     return { certificatePem: pem(certificate.toString('pem')), fingerprint };
@@ -136,12 +120,15 @@ export class X509Signer implements Signer {
     hosts: readonly string[],
     validity: { readonly nowMs: number; readonly durationMs: number },
   ): Promise<string> {
+    const { x509 } = await import('./library.ts');
     const certificate = await signLeaf(root, validity, {
       subject: [{ CN: ['skep-https'] }],
       publicKey: await publicKeyOf(requestPem),
       extensions: [
-        new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth]),
-        new SubjectAlternativeNameExtension(hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
+        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+        new x509.SubjectAlternativeNameExtension(
+          hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
+        ),
       ],
     });
     return pem(certificate.toString('pem'));
@@ -164,9 +151,10 @@ export class X509Signer implements Signer {
   }
 }
 
-function embeddedIssuer(certificatePem: string): AuthorityInfoAccessExtension {
-  const base64 = new X509Certificate(certificatePem).toString('base64');
-  return new AuthorityInfoAccessExtension({ caIssuers: [`data:application/pkix-cert;base64,${base64}`] });
+async function embeddedIssuer(certificatePem: string): Promise<Extension> {
+  const { x509 } = await import('./library.ts');
+  const base64 = new x509.X509Certificate(certificatePem).toString('base64');
+  return new x509.AuthorityInfoAccessExtension({ caIssuers: [`data:application/pkix-cert;base64,${base64}`] });
 }
 
 /** A certificate that cannot sign others. */
@@ -179,8 +167,9 @@ async function signLeaf(
     readonly extensions: readonly Extension[];
   },
 ): Promise<X509Certificate> {
-  const issuer = new X509Certificate(root.certificatePem);
-  return X509CertificateGenerator.create({
+  const { x509 } = await import('./library.ts');
+  const issuer = new x509.X509Certificate(root.certificatePem);
+  return x509.X509CertificateGenerator.create({
     ...leaf,
     issuer: issuer.subjectName,
     signingKey: await importKey(root.privateKeyPem),
@@ -188,17 +177,18 @@ async function signLeaf(
     notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: new Date(nowMs + durationMs),
     extensions: [
-      new BasicConstraintsExtension(false, undefined, true),
-      new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       ...leaf.extensions,
-      await AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
     ],
   });
 }
 
 async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {
+  const { x509 } = await import('./library.ts');
   try {
-    const request = new Pkcs10CertificateRequest(requestPem);
+    const request = new x509.Pkcs10CertificateRequest(requestPem);
     // Imported as P-256: a key of another kind or curve is refused here.
     const key = (await request.publicKey.export(ALGORITHM, ['verify'])) as webcrypto.CryptoKey;
     if (await request.verify()) return key;
@@ -213,8 +203,11 @@ async function publicKeyOf(requestPem: string): Promise<webcrypto.CryptoKey> {
 }
 
 export async function importPublicKey(publicKeyPem: string): Promise<webcrypto.CryptoKey> {
+  const { x509 } = await import('./library.ts');
   try {
-    return await crypto.subtle.importKey('spki', PemConverter.decodeFirst(publicKeyPem), ALGORITHM, true, ['verify']);
+    return await crypto.subtle.importKey('spki', x509.PemConverter.decodeFirst(publicKeyPem), ALGORITHM, true, [
+      'verify',
+    ]);
   } catch (cause) {
     const problem = 'The public key is not readable: an ECDSA P-256 key in PEM is required.';
     throw new CertificateError('invalid-request', problem, { cause });
@@ -222,12 +215,16 @@ export async function importPublicKey(publicKeyPem: string): Promise<webcrypto.C
 }
 
 export async function exportKey(key: webcrypto.CryptoKey): Promise<string> {
-  return pem(PemConverter.encode(await crypto.subtle.exportKey('pkcs8', key), 'PRIVATE KEY'));
+  const { x509 } = await import('./library.ts');
+  return pem(x509.PemConverter.encode(await crypto.subtle.exportKey('pkcs8', key), 'PRIVATE KEY'));
 }
 
 export async function importKey(privateKeyPem: string): Promise<webcrypto.CryptoKey> {
+  const { x509 } = await import('./library.ts');
   try {
-    return await crypto.subtle.importKey('pkcs8', PemConverter.decodeFirst(privateKeyPem), ALGORITHM, false, ['sign']);
+    return await crypto.subtle.importKey('pkcs8', x509.PemConverter.decodeFirst(privateKeyPem), ALGORITHM, false, [
+      'sign',
+    ]);
   } catch (error) {
     throw new CertificateError('invalid-root', 'The root key is not readable: an ECDSA P-256 key in PEM is required.', {
       cause: error,

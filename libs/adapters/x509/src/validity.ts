@@ -7,8 +7,14 @@ export interface Validity {
   readonly untilMs: number;
 }
 
+/** A node checks its own certificate every few seconds. */
+let last: { readonly certificatePem: string; readonly validity: Validity } | undefined;
+
 /** Counted from when it was issued: that a certificate begins an hour earlier is only for the sake of slow clocks. */
 export function validityOf(certificatePem: string): Validity {
-  const certificate = new X509Certificate(certificatePem);
-  return { fromMs: Date.parse(certificate.validFrom) + BACKDATE_MS, untilMs: Date.parse(certificate.validTo) };
+  if (last?.certificatePem !== certificatePem) {
+    const { validFrom, validTo } = new X509Certificate(certificatePem);
+    last = { certificatePem, validity: { fromMs: Date.parse(validFrom) + BACKDATE_MS, untilMs: Date.parse(validTo) } };
+  }
+  return last.validity;
 }

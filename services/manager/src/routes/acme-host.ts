@@ -52,7 +52,7 @@ export class AcmeHost {
     const { clock, random, logger } = this.context;
     const { account, host, settings, signal } = this.options;
     try {
-      const id = this.issuedId();
+      const id = await this.issuedId();
       const authority = await account.authority(settings);
       const window = id === undefined ? undefined : await authority.readRenewalWindow(id, signal);
       const choice = { nowMs: clock.wallTimeMs(), fraction: random.nextInt(0, FRACTION_STEPS) / FRACTION_STEPS };
@@ -117,7 +117,7 @@ export class AcmeHost {
         return { ...progress, order: { keyPem }, orderedAtMs: [...recentOrdersOf(progress, nowMs), nowMs] };
       });
     }
-    const url = (stored && (await orders.findOrder(host))) ?? (await orders.createOrder(host, this.issuedId()));
+    const url = (stored && (await orders.findOrder(host))) ?? (await orders.createOrder(host, await this.issuedId()));
     await this.update((progress) => ({ ...progress, order: { keyPem, url } }));
     return { host, keyPem, url };
   }
@@ -149,7 +149,7 @@ export class AcmeHost {
   }
 
   /** The authority's name for the certificate that the host has from it. */
-  private issuedId(): string | undefined {
+  private async issuedId(): Promise<string | undefined> {
     const { issued } = this.certificate();
     return issued?.origin === this.directory ? renewalIdOf(issued.chainPem) : undefined;
   }

@@ -71,7 +71,7 @@ export class RootRotator extends KeyedJobs<RootRotatorDependencies> {
   private async withBundleCertificate(cluster: Cluster): Promise<RootCa | undefined> {
     const { rootCa } = cluster;
     if (rootCa.bundleCertificate !== undefined || rootCa.certificate === this.unlimitedRoot) return undefined;
-    if (!limitsPathLength(rootCa.certificate)) {
+    if (!(await limitsPathLength(rootCa.certificate))) {
       this.unlimitedRoot = rootCa.certificate;
       return undefined;
     }

@@ -1,4 +1,4 @@
-import { describeRoot } from '@skep/adapter-x509';
+import { describeRoot } from '@skep/adapter-x509/describe-root';
 import type { IssuerOf } from '@skep/docker-api';
 
 /** A list of nodes names at most two roots, thousands of times. */
