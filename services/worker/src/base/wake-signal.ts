@@ -27,7 +27,11 @@ export class WakeSignal {
       const woken = new AbortController();
       // Without a reason, abort() would create an error with a stack trace each time, which is slow.
       this.onRaise = () => woken.abort('woken');
-      await this.clock.sleep(timeoutMs, AbortSignal.any([woken.signal, signal]));
+      // Each heartbeat waits here twice, and `AbortSignal.any` costs several times as much as a listener.
+      const { onRaise } = this;
+      signal.addEventListener('abort', onRaise);
+      await this.clock.sleep(timeoutMs, woken.signal);
+      signal.removeEventListener('abort', onRaise);
       this.onRaise = () => {};
     }
     const wasRaised = this.raised;

@@ -13,6 +13,9 @@ export class Reporter {
   private readonly unsent = new Set<string>();
   private listener: () => void = () => {};
 
+  /** Called with each report, whether or not there is a session. */
+  onStatus: () => void = () => {};
+
   /** Calls back whenever there is something to send. One listener: the session that is open. */
   onReport(listener: () => void): void {
     this.listener = listener;
@@ -25,6 +28,7 @@ export class Reporter {
     this.statuses.set(taskId, error === status.error ? status : { ...status, error });
     this.unsent.add(taskId);
     this.listener();
+    this.onStatus();
   }
 
   /** The task is no longer this node's: nothing more is said of it. */

@@ -49,13 +49,15 @@ export class AddressGuard {
   /** Finds the current address. Never rejects: if the search fails, for example without a route, returns `known`. */
   async locate(signal: AbortSignal, known?: NodeAddress): Promise<NodeAddress> {
     const { state, localAddresses, fixedAddress, logger } = this.parts;
+    let local: readonly InterfaceAddress[] | undefined;
     try {
-      this.settings = (await state.followAddress(localAddresses())) ?? this.settings;
+      local = localAddresses();
+      this.settings = (await state.followAddress(local)) ?? this.settings;
     } catch (error) {
       logger.warn('address-not-checked', { error: String(error) });
     }
     try {
-      return await this.find(signal);
+      return await this.find(local ?? localAddresses(), signal);
     } catch (error) {
       const host = fixedAddress || hostOf(this.settings.advertiseAddress);
       const problem = `The node cannot find its address ${host} (${String(error)}). Check its routes and its DNS.`;
@@ -79,8 +81,8 @@ export class AddressGuard {
     }
   }
 
-  private async find(signal: AbortSignal): Promise<NodeAddress> {
-    const { fixedAddress, localAddresses, isConfigured, sourceTowards, lookUp } = this.parts;
+  private async find(local: readonly InterfaceAddress[], signal: AbortSignal): Promise<NodeAddress> {
+    const { fixedAddress, isConfigured, sourceTowards, lookUp } = this.parts;
     const { role, advertiseAddress, managerAddresses, isAddressTranslated = false } = this.settings;
     const manager = managerAddresses.find((address) => address !== advertiseAddress) ?? advertiseAddress;
     const host = fixedAddress || hostOf(advertiseAddress) || (await sourceTowards(manager));
@@ -92,7 +94,7 @@ export class AddressGuard {
       return unreachable(host, `On this node, its advertised name ${host} means ${advertised}. Run ${SET_ADDRESS}.`);
     }
     const direct = { advertised, local: advertised };
-    if (isLoopback || localAddresses().some(({ address }) => address === advertised)) return direct;
+    if (isLoopback || local.some(({ address }) => address === advertised)) return direct;
     if (isAddressTranslated || isName) return { advertised, local: await sourceTowards(manager) };
     if (await isConfigured(advertised, signal)) return direct;
     const flag = fixedAddress === '' ? '' : "change the worker's --advertise-address, or remove it and ";

@@ -9,6 +9,7 @@ import { mustExist } from '@skep/base';
 import type { NetworkState, NodeEncryption, TunnelHandshake } from '@skep/contracts';
 import type { ReservedRanges } from '@skep/objects';
 import type { Clock, FilterTable, Logger, PacketFilter } from '@skep/ports';
+import { WakeSignal } from '../../base/wake-signal.ts';
 import {
   ENCRYPTION_TABLE,
   KEY_SLOTS,
@@ -78,6 +79,8 @@ export class EncryptionPlane {
   private readonly dependencies: EncryptionPlaneDependencies;
   private readonly options: EncryptionPlaneOptions;
   private readonly store: KeyStore;
+  /** Raised when tunnels have been set up. */
+  private readonly tunnelled: WakeSignal;
   private support: WireguardSupport | undefined;
   /** The newest first. */
   private keys: readonly OwnKey[] = [];
@@ -103,6 +106,7 @@ export class EncryptionPlane {
     this.dependencies = dependencies;
     this.options = options;
     this.store = new KeyStore(`${options.directory}/wireguard`);
+    this.tunnelled = new WakeSignal(dependencies.clock);
   }
 
   /** Node id -> address inside the tunnels, of every peer that can be reached; undefined when there is no tunnel. */
@@ -208,6 +212,7 @@ export class EncryptionPlane {
   async watch(signal: AbortSignal, onChange: () => void): Promise<void> {
     const { clock, host, logger } = this.dependencies;
     while (!signal.aborted) {
+      if (this.currentPaths === undefined) await this.tunnelled.wait(Number.POSITIVE_INFINITY, signal);
       await clock.sleep(WATCH_PERIOD_MS, signal);
       if (this.currentPaths === undefined || this.appliedInputs === undefined || signal.aborted) continue;
       const present = await Promise.all(this.keys.map((key) => host.hasDevice(this.deviceOf(key))));
@@ -287,6 +292,7 @@ export class EncryptionPlane {
     await host.runIpBatch(planTunnelRoutes(chosen.routes, routes), signal);
     for (const tunnel of tunnels) await this.setUp(tunnel, state, peers, signal);
     this.currentPaths = chosen.paths;
+    this.tunnelled.raise();
     this.currentPeers = peers;
     this.isSettled = chosen.isSettled;
     this.isNewestInUse = isNewestInUse(own, peers, chosen.paths, clock.wallTimeMs() / 1_000);

@@ -89,7 +89,8 @@ export class ProxyDriver {
     let plan = this.planOf(input);
     while (!signal.aborted) {
       const isWaiting = input !== undefined && (await this.follow(plan, input.state, signal));
-      if (!(await this.changed.wait(isWaiting ? DRAIN_CHECK_MS : RETRY_MS, signal))) continue;
+      const pauseMs = plan === undefined && this.failure === undefined ? Number.POSITIVE_INFINITY : RETRY_MS;
+      if (!(await this.changed.wait(isWaiting ? DRAIN_CHECK_MS : pauseMs, signal))) continue;
       input = this.parts.input();
       const next = this.planOf(input);
       if (!isSamePlan(plan, next)) plan = next;

@@ -69,6 +69,7 @@ export interface NodeAgentDependencies
 /** The components that carry out the leader's assignments. If one of them fails, all must stop. */
 export interface NodeAgent {
   readonly tasks: TaskExecutor;
+  readonly reporter: Pick<Reporter, 'onStatus'>;
   readonly usage: Pick<UsageMeter, 'measureAll' | 'noteTraffic'>;
   readonly runnables: readonly Runnable[];
   readonly stops: Pick<StopAnnouncer, 'announce'>;
@@ -126,8 +127,14 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     connector: parts.connector,
     managers: parts.managers,
     tasks: {
-      takeSet: (assigned) => tasks.takeSet(assigned),
-      takeChange: (updated, removed) => tasks.takeChange(updated, removed),
+      takeSet: (assigned) => {
+        tasks.takeSet(assigned);
+        guard.wake();
+      },
+      takeChange: (updated, removed) => {
+        tasks.takeChange(updated, removed);
+        guard.wake();
+      },
       takeRemoval: () => tasks.takeRemoval(),
       takeDirectives: (directives) => {
         volumes.takeVolumes(directives.volumes?.items ?? []);
@@ -160,6 +167,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
   const stops = new StopAnnouncer({ session, hasRunningTasks, proxy: parts.proxy, clock, logger });
   return {
     tasks,
+    reporter,
     usage,
     stops,
     runnables: [tasks, guard, usage, session],

@@ -11,6 +11,9 @@ import type { NodeAgentDependencies } from '../agent/node-agent.ts';
 /** Debian's and Ubuntu's packages create this file when an update takes effect only after a reboot. */
 const REBOOT_REQUIRED_PATH = '/run/reboot-required';
 
+/** How long an MTU counts as known. Reading it takes two programs, and devices follow it only at a check for drift. */
+const UNDERLAY_KNOWN_MS = 25_000;
+
 /** Describes what the kernel, the network agent and the plugins know of a node. */
 export function machineDescriber(parts: {
   readonly host: IprouteHost;
@@ -20,9 +23,14 @@ export function machineDescriber(parts: {
 }): NodeAgentDependencies['describeMachine'] {
   const { host, network, plugins, localAddress } = parts;
   const { bootId } = new SystemBootClock();
+  let underlay: Awaited<ReturnType<typeof describeUnderlay>> = {};
+  let underlayAtMs = 0;
   return async (signal) => {
     const routes = await ownRoutes(host, signal);
-    const underlay = await describeUnderlay(host, localAddress, signal);
+    if (underlay.underlayMtuBytes === undefined || performance.now() - underlayAtMs >= UNDERLAY_KNOWN_MS) {
+      underlay = await describeUnderlay(host, localAddress, signal);
+      underlayAtMs = performance.now();
+    }
     const volumePlugins = await plugins.describe(signal);
     const { publishFindings: findings } = network;
     const { description: encryption } = network.encryption;

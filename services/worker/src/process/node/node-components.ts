@@ -211,6 +211,7 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
   };
   const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
   const observer = new TaskObserver({ tasks, clock, logger });
+  agent.reporter.onStatus = () => observer.wake();
   return {
     runnables: [...parts, paths, volumeWatch, transfers, projects, observer],
     stops: agent.stops,

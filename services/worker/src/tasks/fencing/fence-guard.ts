@@ -1,4 +1,5 @@
 import type { Clock, Logger, Runnable } from '@skep/ports';
+import { WakeSignal } from '../../base/wake-signal.ts';
 import type { Contact } from './contact.ts';
 import type { ContactFile } from './contact-file.ts';
 
@@ -22,10 +23,17 @@ export interface FenceGuardDependencies {
 export class FenceGuard implements Runnable {
   readonly name = 'fence-guard';
   private readonly parts: FenceGuardDependencies;
+  private readonly assigned: WakeSignal;
   private savedMs: number | undefined;
 
   constructor(parts: FenceGuardDependencies) {
     this.parts = parts;
+    this.assigned = new WakeSignal(parts.clock);
+  }
+
+  /** To be called after each change of the assignments. Without a task that has a limit, nothing else wakes it. */
+  wake(): void {
+    this.assigned.raise();
   }
 
   /** Called once, before any task is looked at. */
@@ -36,14 +44,16 @@ export class FenceGuard implements Runnable {
   async run(signal: AbortSignal): Promise<void> {
     const { tasks, clock, logger } = this.parts;
     while (!signal.aborted) {
-      if (tasks.hasLimits()) {
-        tasks.enforceLimits();
-        try {
-          await this.save();
-        } catch (error) {
-          // This is safe: after a restart, an old or missing record can only make fenced tasks stop sooner.
-          logger.error('contact-not-saved', { error: String(error) });
-        }
+      if (!tasks.hasLimits()) {
+        await this.assigned.wait(Number.POSITIVE_INFINITY, signal);
+        continue;
+      }
+      tasks.enforceLimits();
+      try {
+        await this.save();
+      } catch (error) {
+        // This is safe: after a restart, an old or missing record can only make fenced tasks stop sooner.
+        logger.error('contact-not-saved', { error: String(error) });
       }
       await clock.sleep(LOOK_PERIOD_MS, signal);
     }

@@ -2,7 +2,7 @@ import type { Task, TaskStatus } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import type { BootMoment } from '@skep/task-machine';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { NetworkAgent } from '../../network/model/network-agent.ts';
 import { Reporter } from '../reporter.ts';
 import { TaskExecutor } from '../task-executor.ts';
@@ -101,6 +101,7 @@ class Machine {
       },
     };
     const guard = new FenceGuard({ contact, file, tasks, clock, logger: silent });
+    this.guard = guard;
     this.executor = tasks;
     await tasks.load();
     await guard.load();
@@ -121,6 +122,7 @@ class Machine {
 
   async assign(...tasks: readonly Task[]): Promise<void> {
     this.executor?.takeSet(tasks);
+    this.guard?.wake();
     await this.clock.advance(1_000);
   }
 
@@ -154,6 +156,22 @@ async function aMachine(): Promise<Machine> {
   expect(await machine.states()).toEqual(['running', 'running']);
   return machine;
 }
+
+it('checks limits only while a task has one', async () => {
+  const clock = new VirtualClock();
+  const stop = new AbortController();
+  const tasks = { hasLimits: vi.fn(() => false), enforceLimits: vi.fn() };
+  const guard = new FenceGuard({ contact: {}, tasks, clock });
+  const running = guard.run(stop.signal);
+  await clock.advance(60_000);
+  expect(tasks.hasLimits).toHaveBeenCalledTimes(1);
+  tasks.hasLimits.mockReturnValue(true);
+  guard.wake();
+  await clock.advance(1_000);
+  expect(tasks.enforceLimits).toHaveBeenCalledTimes(3);
+  stop.abort();
+  await running;
+});
 
 describe('a node that is cut off from all managers', () => {
   it('stops a task when its limit has passed and says why, and lets others run on', async () => {
