@@ -28,7 +28,7 @@ const HOST = { kind: 'host' } as const;
  * The packet filter that runs `nft`, with rules on its standard input. It enters other network namespaces with
  * `nsenter`, so this process never leaves its own. It needs CAP_NET_ADMIN and CAP_SYS_ADMIN.
  *
- * With `residents`, a long-running `nft` is kept in each process's namespace for small tables, changes and listings.
+ * With `residents`, an `nft` stays in a process's namespace for a while, for small tables, changes and listings.
  */
 export class NftPacketFilter implements PacketFilter {
   private readonly commands: CommandRunner;

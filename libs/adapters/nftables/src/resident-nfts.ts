@@ -5,6 +5,9 @@ import { ResidentNft } from './resident-nft.ts';
 /** Each resident nft takes 1.4 MB, or 4 MB with 1,000 services. Further containers use one process per command. */
 const RESIDENTS_MAX = 128;
 
+/** A resident ends this long after its last change. That spans the pauses within most updates of a service. */
+const IDLE_MS = 30_000;
+
 /** An nft that works answers within milliseconds. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
@@ -13,9 +16,10 @@ const PAUSE_MS = 10 * 60_000;
 
 type ProcessNamespace = Extract<FilterNamespace, { kind: 'process' }>;
 
-/** One resident nft per network namespace, started on first use. */
+/** One resident nft per network namespace, from a change until it has been idle for a while. */
 export class ResidentNfts {
   private readonly byNamespace = new Map<string, Promise<ResidentNft | undefined>>();
+  private readonly idleTimers = new Map<string, NodeJS.Timeout>();
   private readonly timeoutMs: number;
   private readonly logger: Logger;
   private pausedUntilMs = 0;
@@ -27,11 +31,14 @@ export class ResidentNfts {
 
   /** Like `ResidentNft.run`. Also undefined if there is no resident, and the caller must then run nft itself. */
   async run(where: ProcessNamespace, line: string, wantsListing: boolean): Promise<CommandResult | undefined> {
+    // The periodic check for drift would keep every resident alive.
+    if (wantsListing && !this.byNamespace.has(where.namespace)) return undefined;
     const resident = await this.of(where);
     if (resident === undefined) return undefined;
+    if (!wantsListing) this.idleTimers.get(where.namespace)?.refresh();
     const started = this.byNamespace.get(where.namespace);
     const result = await resident.run(line, wantsListing);
-    // A resident that `keep` closed is no longer in the map, and does not count as a failure.
+    // A resident that was closed here is no longer in the map, and does not count as a failure.
     if (result === undefined && this.byNamespace.get(where.namespace) === started) await this.pause(where, resident);
     return result;
   }
@@ -46,6 +53,7 @@ export class ResidentNfts {
       this.end(namespace);
       if (performance.now() < this.pausedUntilMs || this.byNamespace.size >= RESIDENTS_MAX) return undefined;
       this.byNamespace.set(namespace, this.start(where));
+      this.idleTimers.set(namespace, setTimeout(() => this.end(namespace), IDLE_MS).unref());
     }
     return await this.byNamespace.get(namespace);
   }
@@ -58,6 +66,8 @@ export class ResidentNfts {
   private end(namespace: string): void {
     const ended = this.byNamespace.get(namespace);
     this.byNamespace.delete(namespace);
+    clearTimeout(this.idleTimers.get(namespace));
+    this.idleTimers.delete(namespace);
     void ended?.then((resident) => resident?.close());
   }
 
