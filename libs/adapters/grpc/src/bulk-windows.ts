@@ -28,7 +28,7 @@ const PERIOD_MS = 1_000;
 /** Keepalive pings wait behind the data in flight, so the window holds no more than arrives in this time. */
 const IN_FLIGHT_MS = 250;
 
-const tuned = new WeakSet<Http2Session>();
+const tuners = new WeakMap<Http2Session, () => void>();
 let isSubscribed = false;
 
 /**
@@ -42,25 +42,32 @@ export function tuneBulkWindows(): void {
     subscribe(`http2.${side}.stream.created`, (message) => {
       const { stream, headers } = message as { readonly stream: Http2Stream; readonly headers: IncomingHttpHeaders };
       const { session } = stream;
-      if (session !== undefined && BULK_PATHS.has(headers[':path'] ?? '') && !tuned.has(session)) tune(session);
+      if (session === undefined || !BULK_PATHS.has(headers[':path'] ?? '')) return;
+      const tuner = tuners.get(session) ?? tune(session);
+      tuners.set(session, tuner);
+      // Unlike `on`, this does not make the stream flow before grpc-js reads it.
+      stream.prependListener('data', tuner);
     });
   }
 }
 
-function tune(session: Http2Session): void {
-  tuned.add(session);
+/** Returns what adjusts the session's window, at most once in a period, when data arrives. */
+function tune(session: Http2Session): () => void {
   session.settings({ initialWindowSize: WINDOW_BYTES_MAX });
+  let sinceMs = performance.now();
   let readBytes = session.socket.bytesRead;
   let windowBytes = WINDOW_BYTES_MIN;
-  const timer = setInterval(() => {
-    if (session.destroyed) return void clearInterval(timer);
+  return () => {
+    const passedMs = performance.now() - sinceMs;
+    if (passedMs < PERIOD_MS || session.destroyed) return;
     const arrivedBytes = session.socket.bytesRead - readBytes;
+    sinceMs += passedMs;
     readBytes += arrivedBytes;
-    const wanted = Math.floor((arrivedBytes * IN_FLIGHT_MS) / PERIOD_MS);
+    const wanted = Math.floor((arrivedBytes * IN_FLIGHT_MS) / passedMs);
     const next = Math.min(Math.max(wanted, WINDOW_BYTES_MIN), WINDOW_BYTES_MAX);
     if (next !== windowBytes) session.setLocalWindowSize(next);
     windowBytes = next;
-  }, PERIOD_MS).unref();
+  };
 }
 
 function pathOf<Methods>(service: string, method: keyof Methods & string): string {

@@ -24,7 +24,7 @@ function aLoop() {
   return { loop, scrape };
 }
 
-it('samples often only after a scrape that found the process busy', async () => {
+it('samples from the first scrape on, and often only after a scrape that found the process busy', async () => {
   const { loop, scrape } = aLoop();
   const periods = [loop.periodMs];
   for (const utilisation of [0.01, 0.2, 0.9, 0.01]) {
@@ -32,16 +32,18 @@ it('samples often only after a scrape that found the process busy', async () => 
     await scrape();
     periods.push(loop.periodMs);
   }
-  expect(periods).toEqual([100, 100, 10, 10, 100]);
+  expect(periods).toEqual([0, 100, 10, 10, 100]);
 });
 
 it('reports the same figures for the same lag at either period', async () => {
   const { loop, scrape } = aLoop();
+  await scrape();
   Object.assign(loop, { utilisation: 1, lagsMs: [0, 0, 0, 400] });
   const expected = { min: 10, max: 410, mean: 110, stddev: 173, p50: 10, p90: 410, p99: 410 };
   expect([await scrape(), await scrape()]).toEqual([expected, expected]);
 });
 
 it('reports 0 when there was no time for a sample', async () => {
-  expect(new Set(Object.values(await aLoop().scrape()))).toEqual(new Set([0]));
+  const { scrape } = aLoop();
+  expect(new Set([await scrape(), await scrape()].flatMap(Object.values))).toEqual(new Set([0]));
 });

@@ -1,4 +1,4 @@
-import { type Histogram, monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { createHistogram, type Histogram, monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { Gauge, type Registry } from 'prom-client';
 
 /** prom-client's default. Its gauges report the time between samples, so they include this. */
@@ -32,11 +32,11 @@ export interface EventLoopProbe {
 
 /**
  * Replaces prom-client's statistics of event loop lag with the same ones from a sampler that slows down while the
- * process is idle. Each scrape chooses the period until the next one.
+ * process is idle. Each scrape chooses the period until the next one, and nothing is sampled before the first.
  */
 export function replaceEventLoopLag(registry: Registry, probe: EventLoopProbe = nodeProbe()): void {
   let periodMs = IDLE_PERIOD_MS;
-  let stop = probe.sample(periodMs);
+  let stop: () => Histogram = createHistogram;
   const collect = (): void => {
     const samples = stop();
     const timeMs = (nanoseconds: number): number =>
