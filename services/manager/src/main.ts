@@ -3,7 +3,14 @@ import { isServed, taskSocketBeside } from '@skep/adapter-grpc';
 import { startHttpServer } from '@skep/adapter-http';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
-import { countBuffersAsHeap, PinoLogger, SettingsError, SystemClock, SystemRandom } from '@skep/adapter-system';
+import {
+  collectAfterStart,
+  countBuffersAsHeap,
+  PinoLogger,
+  SettingsError,
+  SystemClock,
+  SystemRandom,
+} from '@skep/adapter-system';
 import { X509Signer } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
 import { ManagerProcess } from './process/manager-process.ts';
@@ -21,6 +28,7 @@ const SHARED_METRICS_PORT = 9323;
 
 async function run(settings: ManagerSettings): Promise<void> {
   countBuffersAsHeap();
+  collectAfterStart();
   const logger = new PinoLogger({ level: settings.logLevel, fields: { process: 'manager' } });
   const clock = new SystemClock();
   const registry = createMetricsRegistry('manager');

@@ -12,15 +12,22 @@ interface Program {
   /** The bundle, relative to programs/. */
   readonly file: string;
   readonly nodeOptions: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
 }
 
 const MANAGER_NODE_OPTIONS =
   readFileSync(path.join(DEPLOY, 'manager-node-options.txt'), 'utf8').match(/^--\S+/gm) ?? [];
 
+/**
+ * For programs that keep running. Unless this threshold is set, glibc's malloc raises it after each large block, and
+ * keeps up to twice as much free memory. See mallopt(3).
+ */
+const LEAN_MALLOC = { MALLOC_MMAP_THRESHOLD_: '1048576' };
+
 const PROGRAMS: Readonly<Record<string, Program>> = {
   swarmctl: { file: 'swarmctl/main.cjs', nodeOptions: [] },
-  'skep-manager': { file: 'manager.js', nodeOptions: MANAGER_NODE_OPTIONS },
-  'skep-worker': { file: 'worker.js', nodeOptions: [] },
+  'skep-manager': { file: 'manager.js', nodeOptions: MANAGER_NODE_OPTIONS, environment: LEAN_MALLOC },
+  'skep-worker': { file: 'worker.js', nodeOptions: [], environment: LEAN_MALLOC },
   'skep-inspect': { file: 'inspect.js', nodeOptions: [] },
 };
 
@@ -90,8 +97,10 @@ function addAccelerator(folder: string): void {
   if (!compiled) process.stderr.write('The accelerator was not compiled. Workers that use it will need clang.\n');
 }
 
-function startScript({ file, nodeOptions }: Program): string {
+function startScript({ file, nodeOptions, environment = {} }: Program): string {
+  const variables = Object.entries(environment).map(([name, value]) => `export ${name}=${value}\n`);
   const command = ['exec "$here/node"', ...nodeOptions, `"$here/../programs/${file}"`, '"$@"'];
   const quicker = file.startsWith('swarmctl/') ? START_FROM_SNAPSHOT : '';
-  return `#!/bin/sh\nscript=$(readlink -f "$0")\nhere=\${script%/*}\n${quicker}${command.join(' ')}\n`;
+  const opening = '#!/bin/sh\nscript=$(readlink -f "$0")\nhere=${script%/*}\n';
+  return `${opening}${variables.join('')}${quicker}${command.join(' ')}\n`;
 }

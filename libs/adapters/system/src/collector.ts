@@ -1,4 +1,5 @@
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 /**
  * Has buffers count for the garbage collector like any other memory. Else V8 goes over the whole heap after each 64 MiB
@@ -10,6 +11,20 @@ import { setFlagsFromString } from 'node:v8';
 export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
   setFlagsFromString('--heap-growing-percent=100');
+}
+
+/** A process has loaded its code and state, and joined its cluster, by then. */
+const START_MS = 30_000;
+/** Collecting this much at once takes about a tenth of a second. Larger heaps are busy enough to be collected anyway. */
+const SMALL_HEAP_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Returns the garbage of the start to the system. By itself, V8 may never collect it in a process that stays idle. */
+export function collectAfterStart(): void {
+  setTimeout(() => {
+    if (getHeapStatistics().used_heap_size > SMALL_HEAP_BYTES_MAX) return;
+    setFlagsFromString('--expose-gc');
+    runInNewContext("gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })");
+  }, START_MS).unref();
 }
 
 /** Less than this is read between two collections, or nearly. */

@@ -1,4 +1,4 @@
-export { countBuffersAsHeap, whileFillingHeap } from './collector.ts';
+export { collectAfterStart, countBuffersAsHeap, whileFillingHeap } from './collector.ts';
 export { type LocalAddress, systemAddresses, systemNetworks } from './machine-network.ts';
 export { nextTurn } from './next-turn.ts';
 export { Permits } from './permits.ts';
