@@ -15,7 +15,7 @@ export function countBuffersAsHeap(): void {
 
 /** A process has loaded its code and state, and joined its cluster, by then. */
 const START_MS = 30_000;
-/** Collecting this much at once takes about a tenth of a second. Larger heaps are busy enough to be collected anyway. */
+/** Collecting this much at once is brief. The pause of a larger heap could cost an election. */
 const SMALL_HEAP_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Returns the garbage of the start to the system. By itself, V8 may never collect it in a process that stays idle. */

@@ -4,7 +4,8 @@ import { QUIET_TICKS } from './limits.ts';
 
 /**
  * Times a member's ticks. While it exchanges nothing but heartbeats, with everyone it should hear from, it wakes only
- * every QUIET_TICKS periods. Any work or silence brings back single ticks, so the core's timeouts stay as they are.
+ * every QUIET_TICKS periods. Any work or silence brings back single ticks. A leader counts every period, and a
+ * follower misses at most two after the last heartbeat.
  */
 export class TickPace {
   private readonly clock: Clock;
