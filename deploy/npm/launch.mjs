@@ -14,9 +14,9 @@ export async function launch(name) {
   } catch (error) {
     fail(error.message);
   }
-  const { file, nodeOptions } = require('../dist/release/package.json').programs[name];
+  const { file, nodeOptions, environment } = require('../dist/release/package.json').programs[name];
   if (node !== process.execPath || !nodeOptions.every((option) => process.execArgv.includes(option))) {
-    relaunch(node, nodeOptions);
+    relaunch(node, nodeOptions, environment);
     return;
   }
   // A launcher that is killed cannot forward the signal, but its channel to this process closes.
@@ -32,12 +32,14 @@ export async function launch(name) {
  * Runs this script again in a child process, and ends the way the child does.
  * @param {string} node
  * @param {string[]} options
+ * @param {Record<string, string> | undefined} environment
  */
-function relaunch(node, options) {
+function relaunch(node, options, environment) {
   const { spawn } = require('node:child_process');
   const { isatty } = require('node:tty');
   const child = spawn(node, [...options, ...process.argv.slice(1)], {
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...process.env, ...environment },
   });
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
   // A terminal sends Ctrl-C to the child too, and a second SIGINT would cut its shutdown short.

@@ -97,7 +97,7 @@ describe('a channel', () => {
     await vi.advanceTimersByTimeAsync(given.survivesMs);
     expect(states).toEqual([]);
     // At once, so that no answer can arrive in between.
-    vi.advanceTimersByTime(4_000);
+    vi.advanceTimersByTime(given.failsFast ? 4_000 : 12_000);
     expect(await lost).not.toBe('ready');
   });
 

@@ -4,6 +4,8 @@ import {
   connectivityState,
   credentials as grpcCredentials,
   type ChannelCredentials as GrpcChannelCredentials,
+  status as GrpcStatus,
+  type ClientUnaryCall,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
 import { type RpcClient, RpcError, timeoutSignal } from '@skep/ports';
@@ -15,6 +17,7 @@ import { type ChannelCredentials, channelCredentials, MANAGER_SERVER_NAME, NodeC
 import {
   CONNECT_TIMEOUT_MS,
   FAR_WINDOW_BYTES,
+  FAST_KEEPALIVE_PERIOD_MS,
   FAST_KEEPALIVE_TIMEOUT_MS,
   KEEPALIVE_PERIOD_MS,
   KEEPALIVE_TIMEOUT_MS,
@@ -208,7 +211,7 @@ export class RpcChannel {
       old.close();
     }
     // A server that was verified with a former root may have been an impostor with that root's key.
-    for (const link of this.draining) if (link.rootsPem !== this.link.rootsPem) link.close();
+    for (const link of this.draining) if (link.rootsPem !== this.link.rootsPem) link.drop();
   }
 
   private dropSuccessor(): void {
@@ -256,7 +259,7 @@ class Link {
   /** The credentials have changed since it was opened. A handshake that was under way then still uses the old ones. */
   isOutdated = false;
   private isObserved = true;
-  private callCount = 0;
+  private readonly calls = new Set<Pick<ClientUnaryCall, 'call'>>();
   /** Present while it drains. */
   private onClosed: (() => void) | undefined;
 
@@ -269,10 +272,10 @@ class Link {
       {
         ...linkOptions(options),
         callInvocationTransformer: (invocation) => {
-          this.callCount += 1;
+          this.calls.add(invocation.call);
           invocation.call.once('status', () => {
-            this.callCount -= 1;
-            if (this.callCount === 0 && this.onClosed !== undefined) this.close();
+            this.calls.delete(invocation.call);
+            if (this.calls.size === 0 && this.onClosed !== undefined) this.close();
           });
           return invocation;
         },
@@ -302,7 +305,13 @@ class Link {
   drain(onClosed: () => void): void {
     this.isObserved = false;
     this.onClosed = onClosed;
-    if (this.callCount === 0) this.close();
+    if (this.calls.size === 0) this.close();
+  }
+
+  /** Closes, and fails the running calls at once, as if the connection were lost. */
+  drop(): void {
+    for (const { call } of [...this.calls]) call?.cancelWithStatus(GrpcStatus.UNAVAILABLE, 'Connection dropped');
+    this.close();
   }
 
   close(): void {
@@ -334,7 +343,7 @@ function linkOptions(options: RpcChannelOptions): ChannelOptions {
   return {
     'grpc.max_receive_message_length': messageSizeBytesMax,
     'grpc.max_send_message_length': messageSizeBytesMax,
-    'grpc.keepalive_time_ms': KEEPALIVE_PERIOD_MS,
+    'grpc.keepalive_time_ms': options.failsFast === true ? FAST_KEEPALIVE_PERIOD_MS : KEEPALIVE_PERIOD_MS,
     'grpc.keepalive_timeout_ms': keepaliveTimeoutMs(options),
     'grpc.keepalive_permit_without_calls': 1,
     'grpc.initial_reconnect_backoff_ms': RECONNECT_BACKOFF_MS_MIN,

@@ -12,11 +12,12 @@ export const REQUEST_ENTRIES_MAX = 150_000;
  * stalled machine to keep its streams. Sessions notice a silent peer sooner, by their heartbeats. A killed process is
  * noticed at once, by the kernel closing its connections.
  */
-export const KEEPALIVE_PERIOD_MS = 2_000;
+export const KEEPALIVE_PERIOD_MS = 10_000;
 export const KEEPALIVE_TIMEOUT_MS = 20_000;
 /** On a unix socket, whose peer cannot vanish unless SSH forwards it. */
 export const LOCAL_KEEPALIVE_TIMEOUT_MS = 120_000;
 /** Between managers, where a failover waits for a dead connection to be replaced. */
+export const FAST_KEEPALIVE_PERIOD_MS = 2_000;
 export const FAST_KEEPALIVE_TIMEOUT_MS = 2_000;
 
 /** With HTTP/2's default of 64 KiB, a long listing takes several round trips. Pings wait behind this much data. */
