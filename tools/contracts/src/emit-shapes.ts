@@ -24,7 +24,7 @@ function entries<T extends { readonly name: string }>(objects: readonly T[], emi
   return objects.map((object) => `  ${object.name}: ${emit(object)},\n`).join('');
 }
 
-/** V8 compiles a getter at its first use, so a program spends neither time nor memory on entries that it never reads. */
+/** V8 compiles a getter at its first use, so entries that a program never reads cost it no time or memory. */
 export function getters<T extends { readonly name: string }>(
   objects: readonly T[],
   emit: (object: T) => string,
