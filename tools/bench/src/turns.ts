@@ -33,7 +33,7 @@ export async function timeStarts(
   }
 }
 
-/** Runs each command once, unmeasured, and waits for what swarmctl then prepares in the background. */
+/** Runs each command once, unmeasured, which fills its caches, and waits until the machine is quiet. */
 export async function warmUp(commands: readonly (() => Promise<unknown>)[]): Promise<void> {
   for (const command of commands) await command();
   await waitForQuiet(QUIET_WAIT_MS);

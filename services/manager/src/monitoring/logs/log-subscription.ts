@@ -99,7 +99,8 @@ export class LogSubscriptionStream {
         for (const warning of warnings) await this.dependencies.out.write({ lines: [], warning });
         if (waitMs === 'over') return;
         await this.pause(waitMs, this.wake.signal);
-        await this.pause(DEBOUNCE_MS, this.over.signal);
+        // A client that does not follow waits for the last pass, which is short with few nodes.
+        await this.pause(this.follow ? DEBOUNCE_MS : Math.min(DEBOUNCE_MS, this.progressByNode.size), this.over.signal);
       }
       if (this.over.signal.reason instanceof RpcError) throw this.over.signal.reason;
     } finally {
