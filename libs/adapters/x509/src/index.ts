@@ -2,7 +2,6 @@ export { isIssuedBy, limitsPathLength } from './issuer.ts';
 export {
   createJoinToken,
   isSameSecret,
-  type JoinToken,
   parseJoinToken,
   rootDigest,
   SECRET_BYTES,
@@ -15,6 +14,6 @@ export {
   renewalIdOf,
   thumbprintOf,
 } from './route-keys.ts';
-export { BACKDATE_MS, CertificateError, ROOT_VALIDITY_MS, splitBundle, X509Signer } from './signer.ts';
+export { BACKDATE_MS, CertificateError, splitBundle, X509Signer } from './signer.ts';
 export { type Validity, validityOf } from './validity.ts';
 export { validityProblem } from './validity-problem.ts';

@@ -15,8 +15,8 @@ export const STEP_DOWN_TICKS = 2 * ELECTION_TIMEOUT_TICKS;
  * After a stall, more ticks than this are not made up for: what was missed was this process's fault, not the leader's.
  */
 export const TICKS_WAITING_MAX = 3;
-/** The ticks that an idle member takes at once, and so the ticks between an idle leader's heartbeats. */
-export const QUIET_TICKS = TICKS_WAITING_MAX;
+/** The ticks that an idle member takes at once, and so between an idle leader's heartbeats. At most the above. */
+export const QUIET_TICKS = 3;
 
 /** Messages of other members that wait for the loop. Raft repeats what is dropped beyond. */
 export const INBOX_MESSAGES_MAX = 8192;
