@@ -1,5 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
+/* eslint-disable @typescript-eslint/explicit-module-boundary-types -- a getter's type is its literal */
+
 /** The contract in protobufjs' JSON form. */
 export const descriptor = { nested: { skep: { nested: { v1: { nested: {
   get ArchiveSettings() { return {"methods":{"UpdateArchive":{"requestType":"UpdateArchiveRequest","responseType":"UpdateArchiveResponse"},"CheckArchive":{"requestType":"CheckArchiveRequest","responseType":"CheckArchiveResponse"}}} as const; },
