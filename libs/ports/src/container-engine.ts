@@ -60,8 +60,8 @@ export interface ContainerCreation {
   /** Added to the spec's labels; wins over them. */
   readonly labels: Readonly<Record<string, string>>;
   readonly env: readonly string[];
-  /** Its task takes the place of an earlier one. */
-  readonly isReplacement?: boolean;
+  /** Its task replaces one that has run on this node, so the volumes that they share are initialised. */
+  readonly hasRunBefore?: boolean;
   /** The first is eth0 and has the default route; the others must be internal. Empty: no network. */
   readonly networks: readonly ContainerNetwork[];
   /** Secrets and configs: mounted read-only, and under SELinux labelled for this container alone. */

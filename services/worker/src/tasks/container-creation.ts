@@ -48,7 +48,6 @@ export function toContainerCreation(task: Task, surroundings: CreationSurroundin
     ...(logDriver === undefined ? {} : { logDriver }),
     labels: taskLabels(task, identity),
     env: resourceVariables(task.assignedResources?.items ?? []),
-    ...(task.replacesTaskId ? { isReplacement: true } : {}),
     networks: networking.networks,
     ...(networking.resolvConf === '' ? {} : { resolvConf: networking.resolvConf }),
     hostPorts,

@@ -134,6 +134,22 @@ describe('a container with a health check', () => {
     expect(world.state('t1')).toBe('running');
   });
 
+  it.each([
+    ['healthy', true],
+    ['unhealthy', undefined],
+  ])('that was %s tells its successor whether its volumes are initialised', async (verdict, hasRunBefore) => {
+    const world = await World.create();
+    await world.assign(task('t1', {}, { health }));
+    world.engine.setHealth('web.1.t1', verdict);
+    await world.clock.settle();
+    const create = vi.spyOn(world.engine, 'createContainer');
+    await world.assign(
+      task('t1', { desiredState: 'shutdown' }, { health }),
+      task('t2', { replacesTaskId: 't1' }, { health }),
+    );
+    expect(create.mock.calls.map(([creation]) => creation.hasRunBefore)).toEqual([hasRunBefore]);
+  });
+
   describe('on an engine without start intervals', () => {
     const labels = { 'com.skep.early-probes': '30000' };
 

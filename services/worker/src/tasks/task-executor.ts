@@ -120,6 +120,7 @@ export class TaskExecutor implements Runnable {
       wentDownAt: (atMs) => this.wentDownAt(atMs),
       outageAt: (atMs) => this.outage.at(atMs),
       onEngineAnswer: () => this.noteEngineAnswer(),
+      hasRun: (taskId) => this.runners.get(taskId)?.hasRun === true,
       isEngineWatched: () => [...this.wanted.values()].some(watchesEngine),
       nowMs: () => clock.wallTimeMs(),
       directives: () => this.directives,

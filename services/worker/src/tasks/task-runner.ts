@@ -137,6 +137,7 @@ export class TaskRunner {
   private latest: ContainerInspection | undefined;
   private earlyProbes: Promise<void> | undefined;
   private hasPassedEarly = false;
+  private hasReportedRun = false;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -149,6 +150,10 @@ export class TaskRunner {
     this.mayHaveSentStop = mustStop(task.desiredState);
     this.wakeSignal = new WakeSignal(parts.clock);
     this.absence = new EngineAbsence(parts);
+  }
+
+  get hasRun(): boolean {
+    return this.hasReportedRun || this.assigned.status.runningSinceMs !== undefined;
   }
 
   get status(): TaskStatus {
@@ -528,6 +533,7 @@ export class TaskRunner {
       if (state === 'shutdown' && this.fenced !== undefined) this.parts.logger.warn('task-fenced', { taskId });
     }
     this.current = status;
+    this.hasReportedRun ||= status.state === 'running';
     if (!this.leaving) this.parts.onStatus(taskId, status);
   }
 

@@ -46,6 +46,8 @@ interface TaskHooks {
 export interface TaskStepDependencies extends ImageDependencies, Omit<LocalVolumeDependencies, 'engine'> {
   /** Without it, statuses have no warnings and no output of health checks. */
   readonly diagnostics?: Omit<EngineDiagnostics, 'freeSpace'> | undefined;
+  /** Whether a task of this node runs or has run, which includes passing its health check. */
+  readonly hasRun: (taskId: string) => boolean;
   readonly network: NetworkAgent;
   readonly identity: WorkerIdentity;
   /** The node as containers depend on it; asks the engine only when it has not been asked yet. */
@@ -105,9 +107,10 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
   const known = await withKnownVolumes(parts, asked, signals.step);
   const planned = parts.hooks?.mounts ? await parts.hooks.mounts.beforeCreate(task, known, signals.step) : known;
   const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned, task);
+  const hasRun = parts.hasRun(task.replacesTaskId);
   return await parts.changes.hold(signals.step, async () => {
     // A new order does not cancel this call: the engine would still create the container, without telling its ID.
-    return await parts.engine.createContainer(creation, signals.process);
+    return await parts.engine.createContainer({ ...creation, ...(hasRun && { hasRunBefore: true }) }, signals.process);
   });
 }
 

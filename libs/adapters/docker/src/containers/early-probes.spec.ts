@@ -6,11 +6,11 @@ const UNSET = { test: [], intervalMs: 0, timeoutMs: 0, startPeriodMs: 0, startIn
 const test = ['CMD', 'ok'];
 const data = { type: 'volume', source: 'data', target: '/data/' };
 
-function creationOf({ own, mounts = [], labels = {}, isReplacement = true }) {
+function creationOf({ own, mounts = [], labels = {}, hasRunBefore = true }) {
   return {
     spec: { ...emptyContainerSpec('web:1'), mounts, health: own && { ...UNSET, ...own } },
     labels,
-    isReplacement,
+    hasRunBefore,
   };
 }
 
@@ -45,10 +45,10 @@ describe('early probes', () => {
     { what: 'equal intervals', own: { test, intervalMs: 9_000, startIntervalMs: 9_000 } },
     { what: 'a new volume', own: { test }, labels: { 'com.skep.new-volume': 'data' } },
     {
-      what: 'no predecessor',
+      what: 'no predecessor that has run',
       own: { test },
       mounts: [data],
-      isReplacement: false,
+      hasRunBefore: false,
       image: { Volumes: { '/data': {} } },
     },
     { what: "an image's volume", own: { test }, image: { Volumes: { '/data': {} } } },

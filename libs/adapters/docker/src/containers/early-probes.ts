@@ -44,11 +44,11 @@ export function withEarlyProbes(
 
 /**
  * PostgreSQL and MySQL initialise a volume with a temporary server, which passes their usual checks. A volume that
- * exists may still be empty, as for the load of a dump, unless an earlier task had it.
+ * exists may still be empty, as for the load of a dump or after a failed first start.
  */
-function mayInitialise({ spec, labels, isReplacement }: ContainerCreation, image: ImageJson['Config']): boolean {
+function mayInitialise({ spec, labels, hasRunBefore }: ContainerCreation, image: ImageJson['Config']): boolean {
   const isKept = (target: string): boolean =>
-    isReplacement === true &&
+    hasRunBefore === true &&
     spec.mounts.some((one) => one.source !== '' && posix.resolve('/', one.target) === posix.resolve('/', target));
   return NEW_VOLUME_LABEL in labels || !Object.keys(image?.Volumes ?? {}).every(isKept);
 }
