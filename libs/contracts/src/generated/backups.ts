@@ -129,6 +129,19 @@ export interface VolumeBackupPolicy {
   readonly verification?: VerificationPolicy;
   /** A built-in recipe in place of both commands: postgres, mariadb or mysql. It also adds a check. */
   readonly database?: string;
+  /** The stack's top-level x-backup. Each of its volumes that has a policy has the same. */
+  readonly stack?: StackBackupPolicy;
+  /** Backups of the whole stack leave the volume out. */
+  readonly excluded?: boolean;
+}
+
+/** When all pinned volumes of a stack are saved as one backup, and how many of those are kept. */
+export interface StackBackupPolicy {
+  /** Unset if backups are only taken on request. */
+  readonly schedule?: BackupSchedule;
+  readonly retention: BackupRetention;
+  /** When the latest one is verified. Unset if only on request. */
+  readonly verifySchedule?: BackupSchedule;
 }
 
 /** A volume's own record of its policy, which outlives the service that declared it. */
@@ -187,6 +200,8 @@ export interface VolumeBackupStatus {
    * five minutes.
    */
   readonly clockSkewMs?: number;
+  /** For the schedule of the volume's stack. Unset without one. */
+  readonly stackSchedule?: BackupScheduleStatus;
   /** What `error` quotes. */
   readonly quoted?: QuotedOutput;
 }
@@ -255,6 +270,22 @@ export interface VolumeSnapshot {
   readonly verified?: boolean;
   /** For each one-shot service of its stack, the last run that the data includes. Unset in backups of older releases. */
   readonly runs?: CompletedRuns;
+  /** Set if it is a part of a stack's backup. */
+  readonly partOf?: StackBackupPart;
+}
+
+/** What each snapshot of a stack's backup records. StackBackup describes the fields that it shares. */
+export interface StackBackupPart {
+  readonly id: string;
+  /** The number of volumes in the backup. */
+  readonly count: number;
+  /** The volume's key or path in the stack's file. */
+  readonly key: string;
+  readonly revision: number;
+  /** Tells that revision from another with its number, as after the stack was removed and deployed again. */
+  readonly revisionDigest: string;
+  readonly commit: string;
+  readonly beforeRelease?: number;
 }
 
 export interface CompletedRuns {

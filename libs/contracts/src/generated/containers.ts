@@ -192,6 +192,17 @@ export interface RestoreRecord {
   readonly hasLaterAttempt?: boolean;
   /** Set if the node with the replaced data was down: since when. */
   readonly nodeLostAtMs?: number;
+  /** Set if it was a part of a stack's restore. */
+  readonly stack?: StackRestoreRecord;
+}
+
+export interface StackRestoreRecord {
+  /** As in StackOperation. */
+  readonly id: string;
+  readonly volumeCount: number;
+  /** The revision that ran on the replaced data, and its digest as in StackBackupPart. */
+  readonly revision: number;
+  readonly revisionDigest: string;
 }
 
 /** The last runs of the stack's one-shot services when a restore replaced the data. */

@@ -101,6 +101,15 @@ export interface StackRevision {
   readonly healthyBefore?: HealthyServices;
   /** Those of its deploy, or of a later one that changed nothing. A rollback has those of the revision that it restores. */
   readonly variables?: RevisionVariables;
+  /** The stack's backup that its deploy took before the first change. */
+  readonly backupId?: string;
+  /** Set if it is a rollback that replaced the stack's data too. */
+  readonly restoredData?: RestoredData;
+}
+
+export interface RestoredData {
+  /** Empty if the data is that which an earlier restore replaced. */
+  readonly backupId: string;
 }
 
 /** The names of the variables that a Compose file has used, and the paths of its optional env files. No values. */

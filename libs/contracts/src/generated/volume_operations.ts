@@ -29,13 +29,16 @@ export interface VolumeOperation {
   readonly kind: VolumeOperationKind;
   /** Where the data is going. Empty for a backup. */
   readonly targetNodeId: string;
-  /** While set, the volume's tasks are stopped, and no task or container starts with it. */
+  /**
+   * While set, the volume's tasks are stopped, and no task or container starts with it. A stack's restore stops all
+   * of the stack's tasks.
+   */
   readonly stopsUsers: boolean;
   readonly state: VolumeOperationState;
   /**
    * The current step, or the last one. It starts as "waiting". A move continues with "copying", possibly
    * "catching-up", "stopping", "final-copy", "verifying", "installing" and "starting". A move or restore that is
-   * taken back ends with "reverting" and "reverted".
+   * taken back ends with "reverting" and "reverted". A stack's restore has "releasing" before "starting".
    */
   readonly phase: string;
   /** Names of the volumes, sorted. */
@@ -63,8 +66,18 @@ export interface VolumeOperation {
   readonly resumedAtMs?: number;
   /** Set if it has done its work on the data, but a service is not healthy: which one, and why. */
   readonly unhealthy?: string;
+  /**
+   * Set if it is a part of a stack's backup or restore. The parts advance and end together. Calls return them as one
+   * operation, which has this ID and all of their volumes.
+   */
+  readonly stack?: StackOperation;
   /** Unset if its messages quote nothing. */
   readonly quoted?: QuotedOutput;
+}
+
+export interface StackOperation {
+  readonly id: string;
+  readonly name: string;
 }
 
 /** What the messages of a record quote from commands, tasks and logs. Viewers get the messages without it. */

@@ -74,6 +74,8 @@ export interface LocalVolume {
   readonly verificationFailed?: boolean;
   /** When the last backup ended by its node's clock. Set only if that contradicts `backed_up_at_ms`. */
   readonly backedUpAtNodeMs?: number;
+  /** Its key or path in its stack's file, such as pgdata or ./db. Unset outside a stack. */
+  readonly key?: string;
 }
 
 export interface LocalVolumeCopy {

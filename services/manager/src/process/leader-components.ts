@@ -37,7 +37,7 @@ import type { ReplicatedStore } from '../state/replicated-store.ts';
 import type { ApiWiring } from './api-wiring.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 import { FileKeeper } from '../engines/projects/file-keeper.ts';
-import { contentOf } from '../orchestration/revisions/revision-content.ts';
+import { contentOf } from '../state/revision-content.ts';
 
 interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'random' | 'logger' | 'signer'> {
   readonly metrics: Pick<

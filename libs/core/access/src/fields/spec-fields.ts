@@ -13,6 +13,8 @@ import {
 } from './setting-checks.ts';
 
 const HIDDEN_COMMAND = { redact: redactCommand, secrets: secretsOfCommand };
+const BACKUP_SCHEDULE = { fields: open('cron', 'timeZone') };
+const BACKUP_RETENTION = { fields: open('last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly') };
 const MOUNT = 'HostConfig.Mounts.*';
 const NAMESPACE = 'a namespace of the host or of another container';
 
@@ -248,14 +250,15 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
     fields: {
       items: {
         fields: {
-          ...open('volume', 'method', 'database'),
-          schedule: { fields: open('cron', 'timeZone') },
-          retention: { fields: open('last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly') },
+          ...open('volume', 'method', 'database', 'excluded'),
+          schedule: BACKUP_SCHEDULE,
+          retention: BACKUP_RETENTION,
+          stack: {
+            fields: { schedule: BACKUP_SCHEDULE, retention: BACKUP_RETENTION, verifySchedule: BACKUP_SCHEDULE },
+          },
           dumpCommand: HIDDEN_COMMAND,
           restoreCommand: HIDDEN_COMMAND,
-          verification: {
-            fields: { schedule: { fields: open('cron', 'timeZone') }, checkCommand: HIDDEN_COMMAND },
-          },
+          verification: { fields: { schedule: BACKUP_SCHEDULE, checkCommand: HIDDEN_COMMAND } },
         },
       },
     },

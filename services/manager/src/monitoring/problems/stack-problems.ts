@@ -2,7 +2,7 @@ import type { Problem, Service, StackRevision, Task } from '@skep/contracts';
 import { authorOf, describeOrigin, sameTaskSpec, stackOfSpec } from '@skep/objects';
 import { historyOf, judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
+import { stayingServices } from '../../state/revision-content.ts';
 import { toProblem } from './problem.ts';
 import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 

@@ -1,7 +1,7 @@
 import type { StackRevision, Task } from '@skep/contracts';
 import { sameTaskSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { contentOf, type RecordedService } from '../../orchestration/revisions/revision-content.ts';
+import { contentOf, type RecordedService } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 /**

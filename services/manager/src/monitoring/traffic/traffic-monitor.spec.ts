@@ -2,7 +2,7 @@ import { STACK_LABEL } from '@skep/objects';
 import { aCluster, anId, aNode, aService, aTask, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
-import { recordStack } from '../../orchestration/revisions/revision-content.ts';
+import { recordStack } from '../../state/revision-content.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { revisionFinder } from './task-revisions.ts';
 import { RouteChecks } from '../../orchestration/revisions/route-checks.ts';

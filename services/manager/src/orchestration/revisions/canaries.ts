@@ -1,5 +1,5 @@
 import type { ReleasedService, Service } from '@skep/contracts';
-import { nameOf } from './revision-content.ts';
+import { nameOf } from '../../state/revision-content.ts';
 import { hasUndoneUpdate, type RevisionHistory } from './revision-history.ts';
 import { fail } from './rollbacks.ts';
 

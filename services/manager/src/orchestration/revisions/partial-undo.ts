@@ -3,7 +3,7 @@ import { resolveDependencies } from '@skep/objects';
 import { keepsData } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { withPresentPolicies } from './restored-policies.ts';
-import { byName, changedNames, nameOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+import { byName, changedNames, nameOf, type RecordedService, servicesOfStack } from '../../state/revision-content.ts';
 
 export interface PartialUndo {
   /** The services that the rollback may touch. */

@@ -2,7 +2,7 @@
 import type { Service } from '@skep/contracts';
 import { formerVersions, normaliseOrigin } from '@skep/objects';
 import { historyOf, judgeChanges, keepsData, toReleasedService, withResumedFailure } from '@skep/orchestration';
-import { areSameServices, contentOf, nameOf, type RecordedService, recordStack } from './revision-content.ts';
+import { areSameServices, contentOf, nameOf, type RecordedService, recordStack } from '../../state/revision-content.ts';
 import { hasUndoneUpdate, isCanary, type RevisionHistory } from './revision-history.ts';
 import { ROLLBACK_TIMEOUT_MS } from './rollbacks.ts';
 

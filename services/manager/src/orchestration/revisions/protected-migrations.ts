@@ -2,7 +2,7 @@ import type { Service, Task } from '@skep/contracts';
 import { formerVersions, isMigration } from '@skep/objects';
 import { hasCompleted, runningMigrationOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { servicesOfStack } from './revision-content.ts';
+import { servicesOfStack } from '../../state/revision-content.ts';
 import type { RevisionHistory } from './revision-history.ts';
 
 /** A migration that has run for longer may hang, and must not block its own correction. */

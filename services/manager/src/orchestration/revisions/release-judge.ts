@@ -1,6 +1,6 @@
 import type { ReleasedService, Service } from '@skep/contracts';
 import { historyOf, judgeRelease, type ReleaseVerdict, toReleasedService } from '@skep/orchestration';
-import { nameOf } from './revision-content.ts';
+import { nameOf } from '../../state/revision-content.ts';
 import { hasUndoneUpdate, type RevisionHistory, shortened } from './revision-history.ts';
 import { fail } from './rollbacks.ts';
 import type { RouteChecks } from './route-checks.ts';

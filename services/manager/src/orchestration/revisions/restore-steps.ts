@@ -29,7 +29,7 @@ import {
   type RecordedService,
   servicesOfStack,
   withRestartsOf,
-} from './revision-content.ts';
+} from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { computePartialUndo } from './partial-undo.ts';
 import { firstStartOf } from './protected-migrations.ts';

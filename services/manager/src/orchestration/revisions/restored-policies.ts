@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { orphanedPolicyOf, whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
-import { contentOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+import { contentOf, type RecordedService, servicesOfStack } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 /** A revision's services with the backup policies that their volumes have now. */

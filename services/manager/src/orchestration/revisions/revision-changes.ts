@@ -5,7 +5,7 @@ import { changedFields, deepEqual } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../state/named-spec.ts';
 import { computeRestoreSteps } from './restore-steps.ts';
-import { contentOf, nameOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+import { contentOf, nameOf, type RecordedService, servicesOfStack } from '../../state/revision-content.ts';
 
 /** A spec as the caller may see it. */
 type Shown = (spec: ServiceSpec) => ServiceSpec;

@@ -14,7 +14,7 @@ import { recordPresent, recordServiceRollbacks, resumeFailedUpdates } from './pr
 import { protectedMigrations } from './protected-migrations.ts';
 import { ReleaseJudge } from './release-judge.ts';
 import { computeRestoreSteps, findRunInTheWay, type RestoreSteps, successorsOf } from './restore-steps.ts';
-import { contentOf } from './revision-content.ts';
+import { contentOf } from '../../state/revision-content.ts';
 import { RevisionHistory } from './revision-history.ts';
 import { fail, noteUnfinishedRuns } from './rollbacks.ts';
 import type { RouteChecks } from './route-checks.ts';

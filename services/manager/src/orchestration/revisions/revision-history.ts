@@ -20,7 +20,7 @@ import {
   recordStack,
   servicesOfStack,
   stayingServices,
-} from './revision-content.ts';
+} from '../../state/revision-content.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** The newest revision that succeeded is kept beside these. */

@@ -6,7 +6,13 @@ import { toReleasedService } from '@skep/orchestration';
 import { computePartialUndo } from './partial-undo.ts';
 import { keepMigrationsProtected, protectedMigrations } from './protected-migrations.ts';
 import { computeRestoreSteps, describeUnfinishedRuns } from './restore-steps.ts';
-import { areSameServices, contentOf, nameOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+import {
+  areSameServices,
+  contentOf,
+  nameOf,
+  type RecordedService,
+  servicesOfStack,
+} from '../../state/revision-content.ts';
 import { type RevisionHistory, shortened, withoutWatch } from './revision-history.ts';
 
 /** How long a rollback may make no progress. The default of "stack deploy --timeout". */

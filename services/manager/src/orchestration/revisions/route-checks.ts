@@ -12,7 +12,7 @@ import {
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { Dispatcher } from '../dispatcher/dispatcher.ts';
-import { changedNames, nameOf, stayingServices } from './revision-content.ts';
+import { changedNames, nameOf, stayingServices } from '../../state/revision-content.ts';
 import type { RevisionHistory } from './revision-history.ts';
 
 /** How often a route is requested until it answers. */

@@ -2,7 +2,7 @@
 import type { Scaling, Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { contentOf } from './revision-content.ts';
+import { contentOf } from '../../state/revision-content.ts';
 
 export function scalingsSince(revision: StackRevision, services: readonly Service[]): readonly Scaling[] {
   const recorded = new Map(

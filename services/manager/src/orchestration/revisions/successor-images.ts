@@ -23,7 +23,7 @@ import { inspectCopy, inspectPlatforms } from '../../engines/pool/engine-images.
 import type { EnginePool } from '../../engines/pool/engine-pool.ts';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { type RestoreSteps, successorsOf } from './restore-steps.ts';
-import { servicesOfStack } from './revision-content.ts';
+import { servicesOfStack } from '../../state/revision-content.ts';
 
 const NODES_TRIED_MAX = 3;
 const ROLLBACK_CHECK_MS_MAX = 10_000;

@@ -11,7 +11,7 @@ import { deepEqual, EMPTY_META, routesOf, validateMaintenance } from '@skep/obje
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { removalOf, type StoreView, writeOf } from '@skep/store';
 import type { ProxyIndexes } from '../../../orchestration/dispatcher/proxy-tracker.ts';
-import { servicesOfStack } from '../../../orchestration/revisions/revision-content.ts';
+import { servicesOfStack } from '../../../state/revision-content.ts';
 import { refuseProblems } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess, WritePlan } from '../base/store-access.ts';
 import { listProxyNodes } from './route-status.ts';

@@ -22,7 +22,7 @@ import {
 import { RpcError } from '@skep/ports';
 import { claimsPin, describeSecondServer } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { contentOf } from '../../../orchestration/revisions/revision-content.ts';
+import { contentOf } from '../../../state/revision-content.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { type FellowWriter, findFellowWriters, type ServiceWrite, writesOf } from './fellow-writers.ts';
 

@@ -18,7 +18,7 @@ import {
 } from '../../../orchestration/revisions/restore-steps.ts';
 import { asService, withPresentPolicies } from '../../../orchestration/revisions/restored-policies.ts';
 import { changesOfRevision, changesOfRollback } from '../../../orchestration/revisions/revision-changes.ts';
-import { contentOf, nameOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
+import { contentOf, nameOf, type RecordedService } from '../../../state/revision-content.ts';
 import { isLeased, LEASE_MS, renew } from '../../../orchestration/revisions/leases.ts';
 import { recordPresent, resumeFailedUpdates } from '../../../orchestration/revisions/present-state.ts';
 import { protectedMigrations } from '../../../orchestration/revisions/protected-migrations.ts';
