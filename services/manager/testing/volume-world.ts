@@ -14,7 +14,8 @@ import {
   operationsOf,
   startOperation,
 } from '../src/volumes/local-volumes/operations/operation-records.ts';
-import { OperationRun, type OperationRunner } from '../src/volumes/local-volumes/operations/operation-run.ts';
+import type { OperationRunner } from '../src/volumes/local-volumes/operations/operation-group.ts';
+import { OperationRun } from '../src/volumes/local-volumes/operations/operation-run.ts';
 import type { VolumeDataContext } from '../src/volumes/local-volumes/volume-data-context.ts';
 import { runScript } from './fake-scripts.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';

@@ -110,6 +110,8 @@ export interface StackRevision {
 export interface RestoredData {
   /** Empty if the data is that which an earlier restore replaced. */
   readonly backupId: string;
+  /** As in StackOperation. If that is taken back, the revision that returns to the former services has it too. */
+  readonly operationId: string;
 }
 
 /** The names of the variables that a Compose file has used, and the paths of its optional env files. No values. */

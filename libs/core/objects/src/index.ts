@@ -292,6 +292,7 @@ export {
   findDebris,
   findExpired,
   findExpiredBackups,
+  findExpiredStackBackups,
   findUntagged,
   type RetentionRule,
 } from './backups/snapshot-tidying.ts';
@@ -523,3 +524,4 @@ export {
 export { DEFAULT_MAX_ERROR_RATIO, withRequestedErrorRatio } from './services/error-ratio.ts';
 export { describeFailingRoutes } from './services/failing-routes.ts';
 export { positionOfTask } from './services/task-order.ts';
+export { chooseStackBackup, toStackBackups } from './backups/stack-backups.ts';

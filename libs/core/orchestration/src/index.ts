@@ -107,3 +107,4 @@ export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, mostlyFail, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';
+export { awaitsRestoredStack, stackRestoreOf } from './volumes/pinned-volumes.ts';

@@ -17,6 +17,7 @@ import {
   routesOf,
   runsOnce,
   sameApartFromPlacement,
+  stackOfSpec,
 } from '@skep/objects';
 import { bindingHostDataOf, VolumeNeeds } from '@skep/scheduling';
 import { RouteReadiness, type StoreView } from '@skep/store';
@@ -33,7 +34,7 @@ import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './updates/service-versions.ts';
 import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
-import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
+import { awaitsRestoredStack, pinnedVolumeReason, stackRestoreOf } from './volumes/pinned-volumes.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 export const DRAINED = 'its node is drained';
@@ -178,7 +179,13 @@ export class ServiceContext extends Moment {
   /** Like `dependencyHold`, but for new tasks. Once a service has started, its further tasks do not wait. */
   get startHold(): string | undefined {
     if (this.dependencyHold === undefined) return undefined;
-    return this.hasStarted && !this.awaitsRerun ? undefined : this.dependencyHold;
+    return this.hasStarted && !this.awaitsRerun && !this.startsAfresh ? undefined : this.dependencyHold;
+  }
+
+  /** Whether a restore starts the whole stack again. As in a first deploy, each task then awaits its dependencies. */
+  get startsAfresh(): boolean {
+    const restore = stackRestoreOf(this.view, stackOfSpec(this.service.spec));
+    return restore !== undefined && awaitsRestoredStack(restore);
   }
 
   /** Whether an old spec has run to completion, and the current one has not started. New slots repeat no old work. */
@@ -278,6 +285,7 @@ export class ServiceContext extends Moment {
   /** Whether a dependency holds an update, which may not have begun yet. It never holds a rollback. */
   get awaitsDependency(): boolean {
     if (this.dependencyHold === undefined) return false;
+    if (this.startsAfresh && this.service.updateStatus === undefined) return false;
     const state = this.service.updateStatus?.state;
     return state === undefined ? this.hasStarted : state === 'updating' || state === 'paused';
   }

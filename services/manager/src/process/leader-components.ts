@@ -26,6 +26,7 @@ import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
 import { RouteChecks } from '../orchestration/revisions/route-checks.ts';
+import { RevisionReleases } from '../orchestration/revisions/stack-releases.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
 import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
@@ -67,7 +68,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
   const ask: Dispatcher['ask'] = async (...question) => dispatcher.ask(...question);
   const routeChecks = new RouteChecks({ store, answers: traffic, ask });
-  const volumeData = { ...steady, timeline, pool, images: wiring.images, progress: wiring.volumeProgress };
+  const releases = new RevisionReleases({ ...steady, timeline });
+  const volumeData = { ...steady, timeline, pool, releases, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
     leading.timeline.hold(timeline),
     failures,

@@ -1,4 +1,5 @@
 // What a revision records. It is stored compressed, because the specs of a stack are much alike.
+import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
@@ -10,6 +11,7 @@ import type { StoreView } from '@skep/store';
 const JSON_LENGTH_MAX = 8 * 1024 * 1024;
 /** Two revisions fit in one transaction. */
 const STORED_LENGTH_MAX = 600 * 1024;
+const DIGEST_LENGTH = 16;
 
 export interface RecordedService {
   readonly spec: ServiceSpec;
@@ -74,6 +76,11 @@ function decisionsOf(view: StoreView, service: Service): RecordedService['shares
 export function contentOf({ content }: Pick<StackRevision, 'content'>): RevisionContent | undefined {
   if (content === '') return undefined;
   return JSON.parse(gunzipSync(Buffer.from(content, 'base64')).toString()) as RevisionContent;
+}
+
+/** A stack that is removed and deployed again reuses its revisions' numbers. This tells such revisions apart. */
+export function revisionDigestOf({ content }: StackRevision): string {
+  return hash('sha256', content).slice(0, DIGEST_LENGTH);
 }
 
 /** Whether two sets of services differ only by scaling and forced restarts. */

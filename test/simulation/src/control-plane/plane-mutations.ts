@@ -25,7 +25,7 @@ const executorClass = TaskExecutor.prototype as unknown as Executor;
 
 /** Changes the pins that a step of an operation stores, if that step stores the parameter `key`. */
 function spoilPins(key: string, spoil: (pin: VolumePin, value: string, before: VolumePin) => VolumePin): () => void {
-  return replaceMethod(OperationRun.prototype, 'save', (save) => {
+  return replaceMethod(OperationRun.prototype, 'pinsWith', (save) => {
     return function spoiled(this: OperationRun, update, change = (pin) => pin) {
       const value = update.parameters?.[key];
       return save.call(this, update, (pin) => (value === undefined ? change(pin) : spoil(change(pin), value, pin)));

@@ -1,6 +1,7 @@
 // What to change in a repository once no backup is using it.
 import type { BackupRetention, VolumeSnapshot } from '@skep/contracts';
 import { RETENTION_PERIODS } from './backup-policy.ts';
+import { toStackBackups } from './stack-backups.ts';
 import {
   confirmationsIn,
   GOOD_TAG,
@@ -18,6 +19,9 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 /** 1970-01-01 was a Thursday, and a week starts on Monday. */
 const WEEK_OFFSET_MS = 3 * DAY_MS;
+
+/** The backups that deploys took and that are kept whatever a stack's retention says. */
+const RELEASE_BACKUPS_MIN = 3;
 
 type Dated = Pick<RepositorySnapshot, 'id' | 'takenAtMs'>;
 
@@ -82,12 +86,13 @@ export function findExpired(series: readonly Dated[], retention: BackupRetention
 
 /**
  * The backups of volumes that have expired. Snapshots that were taken in one stop expire together, when no volume's
- * rule keeps any of them. `snapshots` are those of one cluster, oldest first.
+ * rule keeps any of them. `all` are those of one cluster, oldest first. The parts of stacks' backups do not count.
  */
 export function findExpiredBackups(
-  snapshots: readonly VolumeSnapshot[],
+  all: readonly VolumeSnapshot[],
   rules: ReadonlyMap<string, RetentionRule>,
 ): readonly string[] {
+  const snapshots = all.filter(({ partOf }) => partOf === undefined);
   const byVolume = Map.groupBy(snapshots, ({ volume }) => volume);
   const expired = new Set(
     [...rules].flatMap(([volume, { retention, identity, stack }]) => {
@@ -102,6 +107,28 @@ export function findExpiredBackups(
     .filter((set) => set.some(({ volume }) => rules.get(volume)?.isDue === true))
     .filter((set) => set.every(({ id, volume }) => expired.has(id) || !rules.has(volume)))
     .flatMap((set) => set.map(({ id }) => id));
+}
+
+/**
+ * The snapshots of a stack's backups that have expired, each backup as a whole. `identities` are those of the current
+ * copies of its volumes. A backup of other data under the same names never expires.
+ */
+export function findExpiredStackBackups(
+  snapshots: readonly VolumeSnapshot[],
+  rule: Pick<RetentionRule, 'stack' | 'retention'>,
+  identities: ReadonlyMap<string, string | undefined>,
+): readonly string[] {
+  const isOfPresentData = (parts: readonly VolumeSnapshot[]): boolean => {
+    const known = parts.filter(({ volume }) => identities.has(volume));
+    return known.length > 0 && known.every(({ volume, identity = '' }) => identities.get(volume) === identity);
+  };
+  const series = toStackBackups(snapshots).filter(({ stack, parts }) => stack === rule.stack && isOfPresentData(parts));
+  const spared = [
+    series.findLast(({ verified }) => verified === true),
+    ...series.filter(({ beforeRelease }) => beforeRelease !== undefined).slice(-RELEASE_BACKUPS_MIN),
+  ];
+  const expired = findExpired(series, rule.retention).filter((id) => !spared.some((one) => one?.id === id));
+  return snapshots.filter(({ partOf }) => expired.includes(partOf?.id ?? '')).map(({ id }) => id);
 }
 
 function ownOf(snapshots: readonly RepositorySnapshot[], clusterId: string): readonly RepositorySnapshot[] {

@@ -1,4 +1,4 @@
-import type { BackupMethod, CompletedRun, VolumeSnapshot } from '@skep/contracts';
+import type { BackupMethod, CompletedRun, StackBackupPart, VolumeSnapshot } from '@skep/contracts';
 import { minuteOf } from '../volumes/volume-copies.ts';
 import { BACKUP_METHODS } from './backup-policy.ts';
 
@@ -43,7 +43,11 @@ export function volumeTags(
 ): readonly string[] {
   const { volume, clusterId: cluster, stack = '', method, identity, generation, setId: set } = facts;
   const ran = facts.runs?.items.map((run) => `${run.serviceId}-${run.number}-${Math.ceil(run.endedAtMs)}`).join('.');
-  const values = { volume, cluster, stack, method, identity, generation, set, ran, allocated: facts.allocatedBytes };
+  const { id: backup, count: parts, key, revision, revisionDigest: digest, commit, beforeRelease } = facts.partOf ?? {};
+  const values = {
+    ...{ volume, cluster, stack, method, identity, generation, set, ran, allocated: facts.allocatedBytes },
+    ...{ backup, parts, key, revision, digest, commit, release: beforeRelease },
+  };
   return [
     ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [snapshotTag(name, value)])),
     ...Object.entries(facts.labels).map(([key, value]) => snapshotTag(`label:${encodeURIComponent(key)}`, value)),
@@ -141,6 +145,19 @@ function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot)
   const count = (name: string): number => Number(/^\d{1,15}$/.exec(values.get(name) ?? '')?.[0] ?? 0);
   const [identity, setId, ran] = [values.get('identity'), values.get('set'), values.get('ran')];
   const labels = [...values].filter(([name]) => name.startsWith('label:'));
+  const backup = values.get('backup');
+  const partOf: StackBackupPart | undefined =
+    backup === undefined
+      ? undefined
+      : {
+          id: backup,
+          count: count('parts'),
+          key: values.get('key') ?? '',
+          revision: count('revision'),
+          revisionDigest: values.get('digest') ?? '',
+          commit: values.get('commit') ?? '',
+          ...(values.has('release') && { beforeRelease: count('release') }),
+        };
   return {
     id,
     volume,
@@ -157,6 +174,7 @@ function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot)
     ...(formerId !== undefined && { formerId }),
     ...(values.has('allocated') && { allocatedBytes: count('allocated') }),
     ...(ran !== undefined && { runs: { items: ran.split('.').flatMap(parseRun) } }),
+    ...(partOf && { partOf }),
   };
 }
 
@@ -213,18 +231,23 @@ export function latestSnapshot(snapshots: readonly VolumeSnapshot[], query: Snap
 
 /**
  * A scheduled backup of a freshly initialised volume would become the one that a restore picks. `snapshots` are those
- * with the volume's name.
+ * with the volume's name. `stack` is given if the backup is one of the whole stack.
  */
-export function findTakeoverProblem(snapshots: readonly VolumeSnapshot[], query: SnapshotQuery): string | undefined {
+export function findTakeoverProblem(
+  snapshots: readonly VolumeSnapshot[],
+  query: SnapshotQuery,
+  stack?: string,
+): string | undefined {
   const latest = latestSnapshot(snapshots, query);
   if (latest === undefined || snapshots.some((one) => isOfCopy(one, query))) return undefined;
   const problem =
     latest.clusterId === query.clusterId
       ? `The volume "${query.volume}" was created again after its last backup, and has not been restored.`
       : `The repository has backups of the volume "${query.volume}" from another cluster, but none was restored here.`;
+  const [noun, name] = stack === undefined ? ['volume', query.volume] : ['stack', stack];
   return (
-    `${problem} Run "swarmctl volume restore ${query.volume}". ` +
-    `If the present data is right, run "swarmctl volume backup ${query.volume}" once.`
+    `${problem} Run "swarmctl ${noun} restore ${name}". ` +
+    `If the present data is right, run "swarmctl ${noun} backup ${name}" once.`
   );
 }
 

@@ -7,6 +7,7 @@ import { isOneShot } from './completion.ts';
 import { holdReason } from '../hold.ts';
 import { dependenciesOf } from './dependency.ts';
 import { oneShotServicesOf } from './included-runs.ts';
+import { awaitsRestoredStack } from '../volumes/pinned-volumes.ts';
 
 export function computeRestoreHold(view: StoreView, service: Service): string | undefined {
   const pin = findAwaitedRestore(view, service);
@@ -17,7 +18,11 @@ export function computeRestoreHold(view: StoreView, service: Service): string | 
 export function servicesHeldByPin(view: StoreView, event: EventOf<'pin'>): readonly string[] {
   const pins = event.action === 'updated' ? [event.object, event.previous] : [event.object];
   if (pins.every(({ operation }) => operation?.kind !== 'restore')) return [];
-  return oneShotServicesOf(view, event.object.stack).map(({ id }) => id);
+  const { stack } = event.object;
+  const services = pins.some(({ operation }) => operation?.stack)
+    ? view.list('service').filter(({ spec }) => stackOfSpec(spec) === stack)
+    : oneShotServicesOf(view, stack);
+  return services.map(({ id }) => id);
 }
 
 /** A volume of the service's stack whose restore must end before the service's next run. */
@@ -25,9 +30,9 @@ export function findAwaitedRestore(view: StoreView, service: Service): VolumePin
   const stack = stackOfSpec(service.spec);
   if (stack === undefined || !isOneShot(service) || isOneOff(service)) return undefined;
   if (OPERATION_LABEL in service.spec.annotations.labels) return undefined;
-  const pin = view
-    .list('pin')
-    .find((one) => one.stack === stack && one.operation?.kind === 'restore' && mayReach(view, service, [one]));
+  const isReplaced = ({ operation }: VolumePin): boolean =>
+    operation?.kind === 'restore' && !awaitsRestoredStack(operation);
+  const pin = view.list('pin').find((one) => one.stack === stack && isReplaced(one) && mayReach(view, service, [one]));
   return pin && endsByItself(service, view.list('service')) ? pin : undefined;
 }
 

@@ -45,9 +45,9 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
     // A restore resets the backoff: the restored data may fix the failures, and the restore waits for this task.
-    const isRestored = pinsOf(context.view, newest).some(
-      ({ operation }) => operation?.stopsUsers === true && operation.kind === 'restore',
-    );
+    const isRestored =
+      context.startsAfresh ||
+      pinsOf(context.view, newest).some(({ operation }) => operation?.stopsUsers && operation.kind === 'restore');
     const restarts = isRestored ? undefined : inheritedRecord(newest, specVersion);
     return { kind: 'start', notBeforeMs: context.now, reason, ...(restarts === undefined ? {} : { restarts }) };
   }

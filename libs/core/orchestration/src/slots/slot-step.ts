@@ -125,7 +125,8 @@ function refill(
     return { ...none, requeueAtMs: verdict.notBeforeMs };
   }
   retireGone(context, slot, draft);
-  const dependency = isFirstStart(newest) && spec === undefined ? context.startHold : undefined;
+  const dependency =
+    (isFirstStart(newest) || context.startsAfresh) && spec === undefined ? context.startHold : undefined;
   // This reads the tasks as they were before the draft. Those that it stops already count as stopping.
   const waits = isEarly || dependency !== undefined || slot.tasks.some((task) => context.isStopping(task));
   const task = makeTask(context, {

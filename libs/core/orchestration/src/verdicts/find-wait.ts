@@ -1,5 +1,5 @@
 import type { ServiceWait, Task, UpdateStatus, VolumeOperation, VolumePin, WaitCause } from '@skep/contracts';
-import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
+import { attemptStartedAtMs, hostnameIn, isLocalVolume, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependencies/dependency.ts';
 import { findAwaitedRestore } from '../dependencies/restore-hold.ts';
@@ -7,7 +7,7 @@ import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
 import { describeSilence, silentTasks } from '../node-loss/unknown-outcome.ts';
-import { pinsOf } from '../volumes/pinned-volumes.ts';
+import { awaitsRestoredStack, pinsOf, stackRestoreOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
 import { errorOf, isWanted, type SlotStanding } from './slot-standing.ts';
 
@@ -58,6 +58,9 @@ function findOutcomeWait(census: Census): ServiceWait | undefined {
 
 function findVolumeWait(census: Census): ServiceWait | undefined {
   const { view, service } = census.rules.context;
+  const restore = stackRestoreOf(view, stackOfSpec(service.spec));
+  if (restore?.stopsUsers)
+    return operationWait({ id: restore.volumes[0] ?? '', nodeId: restore.targetNodeId }, restore);
   const update = service.updateStatus;
   const stuck = stuckTasks(census).find(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');
   const hold = update && isUpdating(update) ? update.holdReason : undefined;
@@ -65,6 +68,7 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   const pins = neededPins(census);
   for (const { id, nodeId, operation } of pins) {
     if (operation === undefined || view.get('node', nodeId)?.status.state === 'down') continue;
+    if (awaitsRestoredStack(operation)) continue;
     if (!operation.stopsUsers && stuck === undefined && !isHeld) continue;
     return operationWait({ id, nodeId }, operation);
   }
@@ -81,7 +85,8 @@ function findPlacementWait(census: Census): ServiceWait | undefined {
 }
 
 function operationWait({ id, nodeId }: Pick<VolumePin, 'id' | 'nodeId'>, operation: VolumeOperation): ServiceWait {
-  const text = `waiting for the ${operation.kind} of volume "${id}"`;
+  const subject = operation.stack ? `stack "${operation.stack.name}"` : `volume "${id}"`;
+  const text = `waiting for the ${operation.kind} of ${subject}`;
   return { cause: 'volume-operation', text, sinceAtMs: operation.startedAtMs, nodeId };
 }
 

@@ -1,4 +1,4 @@
-import type { Task, VolumePin } from '@skep/contracts';
+import type { Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import { compareTaskStates, isTerminal, localVolumesOf } from '@skep/objects';
 import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
 import type { EventOf, StoreView } from '@skep/store';
@@ -38,4 +38,25 @@ function nodesOf({ nodeId, formerNodeId = '', operation }: VolumePin): readonly 
 
 export function pinsOf(view: StoreView, task: Task): readonly VolumePin[] {
   return localVolumesOf(task).flatMap(({ name }) => view.get('pin', name) ?? []);
+}
+
+/** A cache keyed by the store's list of pins, which stays the same array until a pin changes. */
+const STACK_RESTORES = new WeakMap<readonly VolumePin[], ReadonlyMap<string, VolumeOperation>>();
+
+/** A part of the stack's restore that is in progress. The parts stop and resume the stack together. */
+export function stackRestoreOf(view: StoreView, stack: string | undefined): VolumeOperation | undefined {
+  if (stack === undefined) return undefined;
+  const pins = view.list('pin');
+  let restores = STACK_RESTORES.get(pins);
+  if (restores === undefined) {
+    const parts = pins.flatMap(({ operation }) => (operation?.kind === 'restore' ? operation : []));
+    restores = new Map(parts.flatMap((part) => (part.stack ? [[part.stack.name, part] as const] : [])));
+    STACK_RESTORES.set(pins, restores);
+  }
+  return restores.get(stack);
+}
+
+/** Whether it is a stack's restore that has let the services start, and only waits for them. */
+export function awaitsRestoredStack({ kind, stack, phase }: VolumeOperation): boolean {
+  return kind === 'restore' && stack !== undefined && (phase === 'starting' || phase === 'reverted');
 }

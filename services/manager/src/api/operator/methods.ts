@@ -15,6 +15,7 @@ import type {
   Rpc,
   RpcShape,
   ServiceSpec,
+  StackBackupsMethods,
   StacksMethods,
   SeriesMethods,
   TrafficMethods,
@@ -51,6 +52,7 @@ export interface OperatorServices {
   readonly VolumePins: VolumePinsMethods;
   readonly VolumeOperations: VolumeOperationsMethods;
   readonly Backups: BackupsMethods;
+  readonly StackBackups: StackBackupsMethods;
   readonly Proxy: ProxyMethods;
   readonly Problems: ProblemsMethods;
   readonly Notifications: NotificationsMethods;
@@ -236,6 +238,12 @@ export const OPERATOR_METHODS: MethodTable = {
     verifyVolume: CHANGE_VOLUME,
     // It shows a volume's data, so it takes the rights of a restore.
     fetchBackupFiles: { ...CHANGE_VOLUME, effect: 'read', filter: nothingHidden },
+  },
+  StackBackups: {
+    backUpStack: { ...CHANGE_STACK, object: 'pin' },
+    listStackBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
+    verifyStack: { ...CHANGE_STACK, object: 'pin' },
+    restoreStack: { ...CHANGE_STACK, object: 'pin' },
   },
   Proxy: {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },

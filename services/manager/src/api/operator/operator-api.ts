@@ -9,6 +9,8 @@ import { readSeries } from '../../monitoring/series/read-series.ts';
 import { countUnscheduledVolumes } from '../../monitoring/problems/unscheduled-volumes.ts';
 import type { ArtifactBackupDependencies } from './backups/artifact-backup.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
+import { RepositoryQueries } from './backups/repository-queries.ts';
+import { stackBackupHandlers } from './backups/stack-backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
 import type { VolumeDataDependencies } from './base/volume-data-dependencies.ts';
@@ -71,6 +73,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const control = createControlHandlers(dependencies);
   const checked = withBindChecks(withForeignWriterChecks(control, dependencies), dependencies);
+  const queries = new RepositoryQueries(dependencies);
   const useCases: OperatorApi = {
     Control: withVolumeWarnings(withImageLosses(checked, dependencies), dependencies),
     Stacks: {
@@ -82,7 +85,8 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Containers: createContainerHandlers(dependencies),
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),
-    Backups: backupHandlers(access, dependencies),
+    Backups: backupHandlers(access, dependencies, queries),
+    StackBackups: stackBackupHandlers(access, { ...dependencies, planChanges: control.planChanges }, queries),
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {

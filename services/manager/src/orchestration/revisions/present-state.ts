@@ -63,7 +63,15 @@ export function resumeFailedUpdates(history: RevisionHistory): void {
     .filter((one, at) => one !== services[at]);
 }
 
-function findHealthy({ view, services, nowMs, timeline }: RevisionHistory): readonly Service[] {
+/** The stack of a restore is stopped, so there are no tasks to replace one by one. They all start as if they were new. */
+export function completeRollbacks(history: RevisionHistory): void {
+  const ended = { state: 'rollback-completed', message: 'rollback completed', completedAtMs: history.nowMs } as const;
+  history.updated = history.services.flatMap(({ updateStatus, ...service }) =>
+    updateStatus?.state === 'rollback-started' ? { ...service, updateStatus: { ...updateStatus, ...ended } } : [],
+  );
+}
+
+export function findHealthy({ view, services, nowMs, timeline }: RevisionHistory): readonly Service[] {
   const changes = services.map((one) => ({
     ...toReleasedService(one),
     ...(withResumedFailure(view, one, nowMs) !== one && { toleratesPause: true, unchanged: true }),

@@ -10,7 +10,7 @@ import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
 import { followCanaries } from './canaries.ts';
 import { abandon, GrantedLeases } from './leases.ts';
 import { computePartialUndo } from './partial-undo.ts';
-import { recordPresent, recordServiceRollbacks, resumeFailedUpdates } from './present-state.ts';
+import { completeRollbacks, recordPresent, recordServiceRollbacks, resumeFailedUpdates } from './present-state.ts';
 import { protectedMigrations } from './protected-migrations.ts';
 import { ReleaseJudge } from './release-judge.ts';
 import { computeRestoreSteps, findRunInTheWay, type RestoreSteps, successorsOf } from './restore-steps.ts';
@@ -102,7 +102,8 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       if (history.newest !== newest) return;
       if (obstacle === undefined) {
         history.markApplied(restoredFile(history, target));
-        resumeFailedUpdates(history);
+        if (newest.restoredData) completeRollbacks(history);
+        else resumeFailedUpdates(history);
       } else if (obstacle instanceof RpcError) fail(history, messageOf(obstacle));
       else if (obstacle.kind === 'changed')
         history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
@@ -176,7 +177,8 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       const stays = postponed.has(service.spec.annotations.name);
       // Retiring stops work that runs once, but a server must retire to give up its routes.
       if (stays && routesOf(service.spec).length === 0) continue;
-      const retire = stays || whyRemovedFirst(service, successors) === undefined;
+      // One that served on would meet the restored data.
+      const retire = stays || (!rollback?.restoredData && whyRemovedFirst(service, successors) === undefined);
       if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
     }
     for (const { skipRun, ...recorded } of restored) {

@@ -1,5 +1,13 @@
 import { mustExist } from '@skep/base';
-import type { BackupScheduleStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
+import type {
+  BackupMethod,
+  BackupSchedule,
+  BackupScheduleStatus,
+  VolumeBackupPolicy,
+  VolumeBackupStatus,
+  VolumeOperation,
+  VolumePin,
+} from '@skep/contracts';
 import { computeScheduleStep, isLocalVolume, lastBackupOf, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/objects';
 import { placeOfPin } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
@@ -7,14 +15,16 @@ import type { KeyedDecision, KeyedPlan } from '../../state/reconcile/keyed-contr
 import { isAway } from '../local-volumes/moves/move-refusals.ts';
 import {
   firstBusyRefusal,
+  groupIdOf,
   startOperation,
   withEndedOperation,
   writePins,
 } from '../local-volumes/operations/operation-records.ts';
-import { BACKUP_STATE, type BackupRequest, VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
+import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { kindOf } from '../local-volumes/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
+import { type BackupPart, backupPartsOf, savedPinsOf, withBackup } from './stack-volumes.ts';
 import { withStoredPolicy } from './stored-policies.ts';
 import { withVerification } from './verification-status.ts';
 import { isPolicySuspended, volumesWithPolicies } from './volume-policies.ts';
@@ -77,8 +87,8 @@ function computeSchedules(occasion: Occasion): KeyedPlan {
   const changed = new Map<string, VolumePin>();
   const latest = (pin: VolumePin): VolumePin => changed.get(pin.id) ?? pin;
   let requeueAtMs: number | undefined;
-  // A backup goes before a verification that is due at the same time.
-  for (const compute of [computePolicy, computeBackup, computeVerification]) {
+  // Of what is due at the same time, a stack's backup goes before a volume's, which it covers. Verifications come last.
+  for (const compute of [computePolicy, computeStackBackup, computeVolumeBackup, computeVerification]) {
     for (const pin of view.list('pin')) {
       const { pins = [], untilMs } = compute({ ...occasion, latest }, latest(pin), policies.get(pin.id)?.policy);
       for (const after of pins) changed.set(after.id, after);
@@ -86,7 +96,7 @@ function computeSchedules(occasion: Occasion): KeyedPlan {
     }
   }
   // The pins of one operation change together.
-  const groups = Map.groupBy(changed.values(), ({ id, operation }) => operation?.id ?? id);
+  const groups = Map.groupBy(changed.values(), ({ id, operation }) => (operation ? groupIdOf(operation) : id));
   return { changes: [...groups.values()].map(writePins), ...(requeueAtMs !== undefined && { requeueAtMs }) };
 }
 
@@ -95,15 +105,42 @@ function computePolicy({ view }: Pass, pin: VolumePin): Step {
   return after === pin ? {} : { pins: [after] };
 }
 
-function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
+/** One of the two schedules that a volume can be on. */
+interface Series {
+  readonly status: 'schedule' | 'stackSchedule';
+  readonly schedule: BackupSchedule | undefined;
+  readonly stack?: string | undefined;
+  readonly method: BackupMethod;
+  readonly parts: () => readonly BackupPart[];
+}
+
+function computeVolumeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
+  const { view } = pass;
+  const { schedule, method = 'pause' } = policy ?? {};
+  const parts = (): readonly BackupPart[] => {
+    const pins = backupSetOf(view, pin, method);
+    return [{ pins, method: methodOfSet(view, pins, method) }];
+  };
+  return computeBackup(pass, pin, { status: 'schedule', schedule, method, parts });
+}
+
+/** Each volume follows its stack's schedule. The first one that is due starts the backup, which covers the others. */
+function computeStackBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
+  const { stack } = pin;
+  const { excluded, method = 'pause' } = policy ?? {};
+  const schedule = excluded === true || stack === undefined ? undefined : policy?.stack?.schedule;
+  const parts = (): readonly BackupPart[] => backupPartsOf(pass.view, savedPinsOf(pass.view, stack ?? ''));
+  return computeBackup(pass, pin, { status: 'stackSchedule', schedule, stack, method, parts });
+}
+
+function computeBackup(pass: Pass, pin: VolumePin, series: Series): Step {
   const { view, nowMs, newId } = pass;
-  if (policy?.schedule === undefined)
-    return pin.backup?.schedule === undefined ? {} : { pins: [withoutSchedule(view, pin)] };
-  const step = computeScheduleStep(policy.schedule, pin.backup?.schedule, nowMs);
-  const obstacle = backupObstacleOf(view, pin);
-  const request = { volume: pin.id, method: policy.method, isScheduled: true, allowsEmpty: false };
+  const { schedule, stack } = series;
+  const before = pin.backup?.[series.status];
+  if (schedule === undefined) return before === undefined ? {} : { pins: [withoutSchedule(view, pin, series)] };
+  const step = computeScheduleStep(schedule, before, nowMs);
   const failed = (error: string): VolumePin =>
-    pin.operation !== undefined || pin.backup?.error === error ? pin : withFailure(pass, pin, request, error);
+    pin.operation !== undefined || pin.backup?.error === error ? pin : withFailure(pass, pin, series, error);
   const later = (...pins: readonly VolumePin[]): Step => ({
     pins: pins.filter((one) => one !== pin),
     untilMs: nowMs + SLEEP_MS_MAX,
@@ -112,29 +149,36 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
     const { error, ...backup } = pin.backup ?? {};
     const cleared = error === NO_BACKUP_REPOSITORY ? { ...pin, backup } : pin;
     // A missing repository is reported at once, not at night.
-    const after = obstacle === NO_BACKUP_REPOSITORY ? failed(obstacle) : cleared;
+    const after = view.cluster()?.backups === undefined ? failed(NO_BACKUP_REPOSITORY) : cleared;
     return { ...later(after), untilMs: step.untilMs ?? nowMs + SLEEP_MS_MAX };
   }
-  const set = backupSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? pin : pass.latest(one)));
+  const handled = (one: VolumePin): VolumePin => withStatus(one, series, step.status);
+  const parts = series
+    .parts()
+    .map((part) => ({ ...part, pins: part.pins.map((one) => (one.id === pin.id ? pin : pass.latest(one))) }));
+  const set = parts.flatMap(({ pins }) => pins);
   const { operation: running } = pin;
-  const isCovered = running && kindOf(running) === 'backup' && set.every(({ id }) => running.volumes.includes(id));
-  if (step.kind === 'begin' || isCovered === true) return later(withStatus(pin, step.status));
+  const covers = (operation: VolumeOperation): boolean =>
+    operation.stack !== undefined || (stack === undefined && set.every(({ id }) => operation.volumes.includes(id)));
+  const isCovered = running !== undefined && kindOf(running) === 'backup' && covers(running);
+  if (step.kind === 'begin' || isCovered || !set.includes(pin)) return later(handled(pin));
   if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
-  if (step.kind === 'miss') return later(withStatus(failed(obstacle ?? step.error), step.status));
-  if (view.get('node', pin.nodeId)?.status.mayBeStalled === true) return later();
+  const obstacle = set.map((one) => backupObstacleOf(view, one)).find(Boolean);
+  if (step.kind === 'miss') return later(handled(failed(obstacle ?? step.error)));
+  if (set.some(({ nodeId }) => view.get('node', nodeId)?.status.mayBeStalled === true)) return later();
   // It stays due, and starts if the obstacle goes in time.
   const refusal = obstacle ?? firstBusyRefusal(set);
   if (refusal !== undefined) return later(failed(refusal));
-  const parameters = BACKUP_STATE.write({ ...request, method: methodOfSet(view, set, policy.method) });
-  const { operation } = startOperation(set, { id: newId(), kind: 'backup', nowMs, parameters });
-  return later(...set.map((one) => ({ ...(one === pin ? withStatus(pin, step.status) : one), operation })));
+  const started = withBackup(parts, { isScheduled: true }, { id: newId(), nowMs, stack });
+  return later(...started.map((one) => (one.id === pin.id ? handled(one) : one)));
 }
 
 /** A verification stops nothing, so it runs however late it is. */
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
   const { schedule: before, ...results } = pin.backup?.verification ?? {};
-  const schedule = policy?.verification?.schedule;
+  const own = policy?.verification?.schedule;
+  const schedule = own ?? (policy?.excluded === true ? undefined : policy?.stack?.verifySchedule);
   // A failure stays, because a verification by hand ends it, and a rename suspends the schedule for a moment.
   if (policy === undefined || schedule === undefined)
     return before === undefined ? {} : { pins: [withVerification(pin, results)] };
@@ -148,24 +192,24 @@ function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPol
   const set = verifiedSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? handled : pass.latest(one)));
   if (backupObstacleOf(view, pin) !== undefined || firstBusyRefusal(set) !== undefined) return { untilMs };
   const request = { id: newId(), kind: 'verification', nowMs, targetNodeId: pin.nodeId } as const;
-  const { operation } = startOperation(set, { ...request, parameters: VERIFICATION_STATE.write({ volume: pin.id }) });
+  const parameters = VERIFICATION_STATE.write({ volume: pin.id, isOfStack: own === undefined });
+  const { operation } = startOperation(set, { ...request, parameters });
   return { pins: set.map((one) => ({ ...one, operation })), untilMs };
 }
 
-function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, request: BackupRequest, error: string): VolumePin {
-  const parameters = BACKUP_STATE.write(request);
-  const { operation } = startOperation([pin], { id: newId(), kind: 'backup', nowMs, parameters });
-  const ended = withEndedOperation({ ...pin, operation }, { state: 'failed', error, needsCleanup: false }, nowMs);
+function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, { stack, method }: Series, error: string): VolumePin {
+  const [started = pin] = withBackup([{ pins: [pin], method }], { isScheduled: true }, { id: newId(), nowMs, stack });
+  const ended = withEndedOperation(started, { state: 'failed', error, needsCleanup: false }, nowMs);
   return withBackupResult(ended, mustExist(ended.history?.items[0], 'the failed backup'));
 }
 
-function withStatus(pin: VolumePin, schedule: BackupScheduleStatus): VolumePin {
-  return { ...pin, backup: { ...pin.backup, schedule } };
+function withStatus(pin: VolumePin, { status }: Series, value: BackupScheduleStatus): VolumePin {
+  return { ...pin, backup: { ...pin.backup, [status]: value } };
 }
 
 /** A failure of a schedule that no longer exists would raise an alert for ever. A suspended one may come back. */
-function withoutSchedule(view: StoreView, pin: VolumePin): VolumePin {
-  const { schedule: _, ...results } = pin.backup ?? {};
+function withoutSchedule(view: StoreView, pin: VolumePin, { status }: Series): VolumePin {
+  const { [status]: _, ...results }: VolumeBackupStatus = pin.backup ?? {};
   const { error, quoted: __, ...cleared } = results;
   return { ...pin, backup: error !== NO_BACKUP_REPOSITORY && isPolicySuspended(view, pin.id) ? results : cleared };
 }

@@ -10,6 +10,7 @@ import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { failUnlessAccepted } from './dump-loading.ts';
 import { pipeHintFor } from './pipefail.ts';
 import { commandsOf } from './recipes/policy-commands.ts';
+import { restoredViewOf } from './restored-view.ts';
 import {
   type Copy,
   finishScratchTask,
@@ -65,10 +66,11 @@ export async function runChecks(run: OperationRun, { task, isReady }: Copy, chec
  * has something to lose is also started without a check. Returns whether a copy was started.
  */
 export async function checkBeforeSwap(run: OperationRun): Promise<boolean> {
-  const { view, operation } = run;
+  const { operation } = run;
+  const view = restoredViewOf(run);
   const { serviceId: loaderId } = STAGING_STATE.read(operation);
   const isServing = ({ id }: Service): boolean =>
-    membersOf(view, operation.volumes).some(({ serviceId, wasServing }) => serviceId === id && wasServing);
+    membersOf(run.view, operation.volumes).some(({ serviceId, wasServing }) => serviceId === id && wasServing);
   let hasStarted = false;
   for (const [service, volumes] of Map.groupBy(operation.volumes, (name) => verifiedServiceOf(view, name))) {
     const checks = checksOf(view, volumes);

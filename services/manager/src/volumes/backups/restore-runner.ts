@@ -1,15 +1,16 @@
+import { Permits } from '@skep/adapter-system';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { runsInBackup } from '@skep/orchestration';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import { completeInstallation } from '../local-volumes/operations/installation.ts';
-import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import type { OperationGroup, OperationRunner } from '../local-volumes/operations/operation-group.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/operation-state.ts';
-import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
-import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
+import { awaitAllStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
 import { checkBeforeSwap } from './data-checks.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
@@ -18,17 +19,26 @@ import { removeScratch } from './scratch-service.ts';
 import { fillStaging, type StagedSnapshots } from './staged-data.ts';
 import { hasStagingChanged } from './staged-files.ts';
 
+/** The parts of a stack's restore that are staged at the same time. Each may run a copy of its service. */
+const PARALLEL_PARTS_MAX = 4;
+
 /** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
 export function restoreRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'restore',
-    run: async (run) => {
-      if (isInPhase(run.operation, 'waiting', 'preparing', 'copying', 'loading')) await prepare(run, turns);
-      if (isInPhase(run.operation, 'stopping')) await stop(run);
-      const { staged, labels, copies } = RESTORE_STATE.read(run.operation);
-      await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels });
-      await noteMissingRuns(run);
-      if (copies.length > 0) await removeEmptiedCopies(run);
+    run: async (group) => {
+      if (group.isIn('waiting', 'preparing', 'copying', 'loading')) {
+        const permits = new Permits(PARALLEL_PARTS_MAX);
+        await group.each((run) => permits.hold(run.signal, () => prepare(run, turns)));
+        await group.save({ phase: 'stopping' });
+      }
+      if (group.isIn('stopping')) await stop(group);
+      await completeInstallation(group, (volume, { operation }) => {
+        const { staged, labels } = RESTORE_STATE.read(operation);
+        return staged[operation.volumes.indexOf(volume)] ?? { labels };
+      });
+      await group.each(noteMissingRuns);
+      await group.each(removeEmptiedCopies);
     },
     cleanUp: removeScratch,
     conclude: withRestoreResult,
@@ -45,6 +55,8 @@ function withRestoreResult(pin: VolumePin, ended: VolumeOperation): VolumePin {
 
 /** A migration that was running when the restore began has completed since, on the data that was then replaced. */
 async function noteMissingRuns(run: OperationRun): Promise<void> {
+  // The revision that returns with its data lacks the same runs.
+  if (RESTORE_STATE.read(run.operation).release?.number !== undefined) return;
   const pins = run.operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
   const runs = pins[0]?.lastRestore?.runs;
   const notes = runs === undefined ? [] : migrationWarnings(run.view, pins, runs.restored);
@@ -53,14 +65,15 @@ async function noteMissingRuns(run: OperationRun): Promise<void> {
 
 async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation } = run;
-  const { copies, volume: named, labels: planned } = RESTORE_STATE.read(operation);
+  const { copies, volume: named, labels: planned, staged: complete } = RESTORE_STATE.read(operation);
   await checkStoppable(run, 'stop');
   await identifyCopies(run);
   if (copies.length > 0) {
     await createStaging(run);
-    await mustHaveCopies(run);
-    return run.save({ phase: 'stopping' });
+    return mustHaveCopies(run);
   }
+  // Another part was interrupted.
+  if (complete.length > 0) return;
   const snapshots = await fillAndCheck(run, turns);
   const staged = operation.volumes.map((name): StagedVolume => {
     const snapshot = snapshots.get(name);
@@ -70,11 +83,12 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     const isOwn = snapshot.volume === name;
     const labels = name === named ? planned : restoredLabels(view.get('pin', name), snapshot);
     // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
-    const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
+    const isFilled = name !== named && snapshot.method === 'dump';
+    const identity = isOwn ? (snapshot.identity ?? '') : isFilled ? undefined : operation.id;
     const runs = runsInBackup(view, view.get('pin', name)?.stack, snapshot);
     return { labels, identity, dataAtMs: snapshot.takenAtMs, snapshotId: snapshot.id, runs };
   });
-  await run.save({ phase: 'stopping', parameters: RESTORE_STATE.write({ staged }) });
+  await run.save({ parameters: RESTORE_STATE.write({ staged }) });
 }
 
 /** A copy has no network and lacks other volumes, so what it has made of restored files must not go live. */
@@ -85,13 +99,22 @@ async function fillAndCheck(run: OperationRun, turns: RepositoryTurns): Promise<
   return hasTriedFiles && (await hasStagingChanged(run, filledAtMs)) ? fillStaging(run, turns) : snapshots;
 }
 
-async function stop(run: OperationRun): Promise<void> {
-  if (!run.operation.stopsUsers) {
-    await secureImages(run, run.operation.targetNodeId);
-    await checkStoppable(run, 'stop');
-    await takeStopTurn(run, 'stop');
+async function stop(group: OperationGroup): Promise<void> {
+  const { lead, stack } = group;
+  if (!lead.operation.stopsUsers) {
+    await group.each(async (run) => {
+      await secureImages(run, run.operation.targetNodeId);
+      await checkStoppable(run, 'stop');
+    });
+    // After an earlier stop, the services may still be starting.
+    if (stack && lead.operation.stoppedAtMs === undefined) {
+      await group.save({
+        parameters: RESTORE_STATE.write({ wasHealthy: lead.context.releases.isHealthy(stack.name) }),
+      });
+    }
+    await takeStopTurn(group);
   }
-  await awaitStopped(run, 'stop');
+  await awaitAllStopped(group);
 }
 
 async function mustHaveCopies(run: OperationRun): Promise<void> {
@@ -113,6 +136,7 @@ async function mustHaveCopies(run: OperationRun): Promise<void> {
 
 async function removeEmptiedCopies(run: OperationRun): Promise<void> {
   const { operation } = run;
+  if (RESTORE_STATE.read(operation).copies.length === 0) return;
   for (const name of operation.volumes) {
     const copy = stagedNameOf(operation, name);
     if (copy !== name) await run.node(operation.targetNodeId).removeIfUnused(copy);

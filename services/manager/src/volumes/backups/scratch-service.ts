@@ -19,6 +19,7 @@ import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/o
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { commandsOf } from './recipes/policy-commands.ts';
+import { restoredViewOf } from './restored-view.ts';
 import { hostnameOfCopy } from './scratch-hostname.ts';
 import { isolateMounts, removeViews, type ScratchData } from './scratch-mounts.ts';
 import { whyNotReady } from './task-commands.ts';
@@ -85,7 +86,8 @@ function scratchSpecOf(service: Service, operation: VolumeOperation, changes: Pa
 /** Resolves once the copy runs, and has passed its health check and its recipe's test if it has them. */
 export async function startScratchService(run: OperationRun, original: Service, data: ScratchData): Promise<Copy> {
   const { registryCredentials } = original;
-  const policies = run.operation.volumes.flatMap((name) => policyOf(run.view, name) ?? []);
+  const view = restoredViewOf(run);
+  const policies = run.operation.volumes.flatMap((name) => policyOf(view, name) ?? []);
   const { recipe } = commandsOf(policies.find((one) => one.service.id === original.id && one.policy.database)?.policy);
   // A recipe's load drops the databases that a health check may read.
   const unchecked: Partial<ContainerSpec> = recipe && data === 'empty' ? { health: NO_HEALTH_CHECK } : {};

@@ -16,6 +16,7 @@ import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import { type Restic, ResticFailure } from './restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from './restic/snapshot-writer.ts';
+import { restoredViewOf } from './restored-view.ts';
 import {
   finishScratchTask,
   mustKeepRunning,
@@ -85,7 +86,7 @@ async function removeStaging(run: OperationRun, name: string): Promise<void> {
 
 async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {
   const { view, operation } = run;
-  const { volume, snapshotId } = STAGING_STATE.read(operation);
+  const { volume, snapshotId, sourceIds } = STAGING_STATE.read(operation);
   const all = toVolumeSnapshots(await restic.snapshots());
   const pin = view.get('pin', volume);
   const query = { volume, clusterId: view.cluster()?.id ?? '', identity: currentCopyOf(pin)?.identity };
@@ -102,18 +103,19 @@ async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedS
   }
   const set = setOf(all, named);
   return new Map(
-    operation.volumes.flatMap((name) => {
-      const snapshot = name === volume || named.method === 'dump' ? named : set.find((one) => one.volume === name);
+    operation.volumes.flatMap((name, at) => {
+      const own = all.find((one) => isSnapshot(one, sourceIds[at])) ?? set.find((one) => one.volume === name);
+      const snapshot = name === volume || named.method === 'dump' ? named : own;
       return snapshot === undefined ? [] : [[name, snapshot] as const];
     }),
   );
 }
 
 /** Undefined if the dump goes into the volume as a file. */
-function loaderOf({ view, operation }: OperationRun, volume: string): ServicePolicy | undefined {
-  const found = policyOf(view, volume);
+function loaderOf(run: OperationRun, volume: string): ServicePolicy | undefined {
+  const found = policyOf(restoredViewOf(run), volume);
   if (found !== undefined && commandsOf(found.policy).restore.length > 0) return found;
-  if (STAGING_STATE.read(operation).serviceId === '') return undefined;
+  if (STAGING_STATE.read(run.operation).serviceId === '') return undefined;
   throw new OperationFailure("The volume's restore command has been removed. Deploy it, and try again.");
 }
 

@@ -3,7 +3,8 @@ import type { Service, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
 import { minuteOf, shortSnapshotId } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
-import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import type { OperationRunner } from '../local-volumes/operations/operation-group.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { type Proof, recordProof, recordRejection } from './backup-verdicts.ts';
@@ -24,6 +25,7 @@ import { withVerdict, withVerificationResult } from './verification-status.ts';
 import { orphanedPolicyOf, policyOf } from './volume-policies.ts';
 
 const NO_PROOF: Proof = { passedHealthCheck: false, passedCheckCommand: false };
+const FILES_ONLY = ', and its files are intact. To try a service on them, add a check to x-backup.';
 
 /** What a verification is to run. It is decided at the start, so that a deploy meanwhile cannot take a check away. */
 interface Trial {
@@ -44,7 +46,7 @@ interface Trial {
 export function verificationRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'verification',
-    run: async (run) => {
+    run: async ({ lead: run }) => {
       const trial = planTrial(run.view, run.operation);
       try {
         await verify(run, turns, trial);
@@ -65,10 +67,10 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
 
 async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): Promise<void> {
   const { view, operation } = run;
-  const { volume } = VERIFICATION_STATE.read(operation);
+  const { volume, isOfStack } = VERIFICATION_STATE.read(operation);
   const snapshots = await fillStaging(run, turns);
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
-  if (named.fileCount === 0) {
+  if (named.fileCount === 0 && !isOfStack) {
     throw new SetupFailure(
       `The backup ${shortSnapshotId(named.id)} has no files, so there is nothing to verify. ` +
         `Check that the service writes its data where the volume "${volume}" is mounted.`,
@@ -82,12 +84,14 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   await run.save({ phase: 'finishing' });
   await stopScratchService(run);
   const passed = [...snapshots].flatMap(([name, one]) =>
-    one.volume === name && one.fileCount !== 0 && trial.volumes.includes(name) ? [one] : [],
+    one.volume === name && (one.fileCount !== 0 || isOfStack) && trial.volumes.includes(name) ? [one] : [],
   );
   await recordProof(run, turns, passed, proof ?? NO_PROOF);
-  const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
+  const which = isOfStack ? `of ${operation.volumes.join(', ')}` : shortSnapshotId(named.id);
+  const subject = `The backup ${which} from ${minuteOf(named.takenAtMs)} can be restored`;
   const why = isFile ? 'its policy has no restore command' : 'no service keeps running with the volume';
-  const outcome = service && proof ? describeProof(service, proof) : `. That proves little, because ${why}.`;
+  const unproven = isOfStack && !isFile ? FILES_ONLY : `. That proves little, because ${why}.`;
+  const outcome = service && proof ? describeProof(service, proof) : unproven;
   await run.save({ notes: [`${subject}${outcome}`] });
 }
 
@@ -102,7 +106,7 @@ function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): 
 }
 
 function planTrial(view: StoreView, operation: VolumeOperation): Trial {
-  const { volume } = VERIFICATION_STATE.read(operation);
+  const { volume, isOfStack } = VERIFICATION_STATE.read(operation);
   const service = verifiedServiceOf(view, volume);
   const hasCheck = (name: string): boolean => checksOf(view, [name]).length > 0;
   const volumes = operation.volumes.filter(
@@ -115,7 +119,10 @@ function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   const isInherited =
     (rejectedBy !== undefined && rejectedBy !== service?.spec.annotations.name) ||
     operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
-  return { service, volumes, canLoadDump, isInherited, checks: checksOf(view, volumes) };
+  const checks = checksOf(view, volumes);
+  // An application that cannot run without its database must not get the stack's backup rejected.
+  const isStarted = !isOfStack || canLoadDump || checks.length > 0;
+  return { service: isStarted ? service : undefined, volumes, canLoadDump, isInherited, checks };
 }
 
 async function prove(run: OperationRun, service: Service, checks: Checks): Promise<Proof> {

@@ -19,6 +19,18 @@ export class OperationProgress {
     return this.byOperation.get(operationId) ?? UNKNOWN;
   }
 
+  /** That of the parts of one operation together. */
+  ofAll(operationIds: readonly string[]): Progress {
+    return operationIds
+      .map((id) => this.of(id))
+      .reduce((a, b) => ({
+        doneBytes: a.doneBytes + b.doneBytes,
+        totalBytes: a.totalBytes + b.totalBytes,
+        awaitedNode: a.awaitedNode || b.awaitedNode,
+        awaited: a.awaited || b.awaited,
+      }));
+  }
+
   report(operationId: string, progress: Partial<Progress>): void {
     this.byOperation.set(operationId, { ...this.of(operationId), ...progress });
   }

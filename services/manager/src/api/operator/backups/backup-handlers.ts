@@ -2,12 +2,11 @@ import { isInScope, volumeScopeDenial } from '@skep/access';
 import { nameSome } from '@skep/base';
 import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
 import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
-import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { resolveNode } from '../../../state/references.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
-import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -18,7 +17,7 @@ import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import { artifactBackup, type ArtifactBackupDependencies } from './artifact-backup.ts';
 import { planBackup } from './backup-plan.ts';
 import { fileFetcher } from './file-fetch.ts';
-import { enginesFor, RepositoryQueries } from './repository-queries.ts';
+import { enginesFor, type RepositoryQueries, repositoryCall } from './repository-queries.ts';
 import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
 import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
@@ -28,20 +27,10 @@ import { planVerification } from './verification-plan.ts';
 export function backupHandlers(
   access: StoreAccess,
   dependencies: ControlDependencies & VolumeDataDependencies & ArtifactBackupDependencies,
+  queries: RepositoryQueries,
 ): RpcHandlers<BackupsMethods> {
   const { store, clock, random, guard, pool, selfNodeId } = dependencies;
-  const queries = new RepositoryQueries(dependencies);
-  /** Restic's failures and malformed secrets become errors of the call. */
-  const handle =
-    <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
-    async (request: Request, context: CallContext): Promise<Response> => {
-      const view = await access.read(context);
-      try {
-        return await run(request, context, view);
-      } catch (error) {
-        throw error instanceof OperationFailure ? new RpcError('failed-precondition', error.message) : error;
-      }
-    };
+  const handle = repositoryCall(access);
   return {
     backUpArtifacts: artifactBackup(access, dependencies),
     fetchBackupFiles: fileFetcher(access, dependencies, queries),
@@ -164,7 +153,7 @@ function settingsWarnings(
 }
 
 /** The backups that have failed since the last one succeeded. Dates decide only once that has left the history. */
-function failuresSinceBackup(pin: VolumePin | undefined): readonly VolumeOperation[] {
+export function failuresSinceBackup(pin: VolumePin | undefined): readonly VolumeOperation[] {
   const backups = (pin?.history?.items ?? []).filter((one) => kindOf(one) === 'backup' && one.state !== 'cancelled');
   const count = backups.findIndex(({ state }) => state === 'succeeded');
   if (count !== -1) return backups.slice(0, count);

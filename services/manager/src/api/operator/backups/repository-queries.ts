@@ -1,12 +1,16 @@
 import { Permits } from '@skep/adapter-system';
 import type { BackupSettings, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import { snapshotTag, toVolumeSnapshots } from '@skep/objects';
+import { type CallContext, RpcError } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import { onAnyNode, ResticUnavailable } from '../../../volumes/backups/restic/any-node.ts';
 import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { Restic, ResticFailure } from '../../../volumes/backups/restic/restic.ts';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import type { StoreAccess } from '../base/store-access.ts';
 
 /** Each runs a container, and viewers can ask for them. The others wait until their calls' deadlines. */
 const PARALLEL_QUERIES_MAX = 2;
@@ -77,6 +81,24 @@ export class RepositoryQueries {
       onAnyNode(engines, (engine) => work(new Restic(engine, repository, random.objectId(), { signal }))),
     );
   }
+}
+
+type Handler<Request, Response> = (request: Request, context: CallContext) => Promise<Response>;
+
+/** Wraps handlers so that they get the store, and restic's failures and malformed secrets become errors of the call. */
+export function repositoryCall(
+  access: StoreAccess,
+): <Request, Response>(
+  run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>,
+) => Handler<Request, Response> {
+  return (run) => async (request, context) => {
+    const view = await access.read(context);
+    try {
+      return await run(request, context, view);
+    } catch (error) {
+      throw error instanceof OperationFailure ? new RpcError('failed-precondition', error.message) : error;
+    }
+  };
 }
 
 /** The engines to ask about a volume's backups: its own node first. */

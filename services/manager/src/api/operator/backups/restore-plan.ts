@@ -6,6 +6,7 @@ import {
   serviceCommandDenial,
   volumeNameDenial,
 } from '@skep/access';
+import { compareText } from '@skep/base';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import {
   chooseSnapshot,
@@ -31,9 +32,8 @@ import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { busyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';
-import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
-import type { OperationFacts } from './backup-plan.ts';
+import type { OperationFacts, StartPlan } from './backup-plan.ts';
 import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
@@ -101,8 +101,14 @@ export function refuseDoubtfulDefault(
         `If a command in x-backup was at fault, correct it, and run "swarmctl volume verify ${snapshot.volume}".`,
     );
   }
+  const newer = source === '' ? describeNewerData(view, name, snapshot) : '';
+  if (newer !== '') throw new RpcError('failed-precondition', `${newer}${remedy}`);
+}
+
+/** Sentences that offer a copy of the volume which is newer than its backup. Empty if there is none. */
+export function describeNewerData(view: StoreView, name: string, snapshot: VolumeSnapshot): string {
   const pin = view.get('pin', name);
-  if (pin === undefined || source !== '') return;
+  if (pin === undefined) return '';
   const node = view.get('node', pin.nodeId);
   const isLost = node === undefined || isAway(node) || pin.missing === true;
   const offer = pin.doubt?.conflict
@@ -110,8 +116,7 @@ export function refuseDoubtfulDefault(
     : isLost
       ? newerCopyOffer(view, pin, { atMs: snapshot.takenAtMs, generation: snapshot.generation })
       : '';
-  if (offer === '') return;
-  throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
+  return offer && `The volume "${name}" has newer data than its backup. ${offer}`;
 }
 
 function describeAlternative(
@@ -145,15 +150,17 @@ export interface RestoreChoice {
   readonly snapshots: readonly VolumeSnapshot[];
   readonly targetNodeId: string;
   readonly allowsIncomplete?: boolean;
+  /** In a stack's restore: the backup of each volume that may join this one. */
+  readonly sources?: ReadonlyMap<string, VolumeSnapshot>;
 }
 
 /** The change that starts a restore. Throws RpcError if it cannot start. */
 export function planRestore(
   view: StoreView,
   choice: RestoreChoice,
-  { principal, id, nowMs }: OperationFacts,
-): WritePlan<RestoreVolumeResponse> {
-  const { name, snapshot, targetNodeId } = choice;
+  { principal, id, nowMs, stack, release }: OperationFacts,
+): StartPlan<RestoreVolumeResponse> {
+  const { name, snapshot, targetNodeId, sources } = choice;
   const pinOf = (volume: string, of: VolumeSnapshot): VolumePin =>
     view.get('pin', volume) ?? provisionalPin(volume, targetNodeId, stackFor(view, principal, volume, of));
   const pin = pinOf(name, snapshot);
@@ -167,12 +174,15 @@ export function planRestore(
     const refusal = other.operation && busyRefusal(other);
     if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   }
+  const volumes = [pin, ...others].map((one) => one.id).sort(compareText);
   const parameters = RESTORE_STATE.write({
     volume: name,
     snapshotId: snapshot.id,
     labels: restoredLabels(pin, snapshot),
     serviceId: loader?.id ?? '',
     allowsIncomplete: choice.allowsIncomplete === true,
+    ...(release && { release }),
+    ...(sources && { sourceIds: volumes.map((volume) => (sources.get(volume) ?? snapshot).id) }),
   });
   const { operation, change } = startOperation([pin, ...others], {
     id,
@@ -180,14 +190,19 @@ export function planRestore(
     nowMs,
     targetNodeId,
     parameters,
+    stack,
   });
-  const warnings = [
+  const alone = (): readonly string[] => [
     ...verificationWarnings(view, choice),
     ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
-    ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
-    ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
-    ...separationWarnings(view, operation.volumes, targetNodeId),
-    ...migrationWarnings(view, [pin, ...others], runsInBackup(view, pin.stack, snapshot)),
+    ...(loader === undefined ? setWarnings(view, pin, volumes) : loaderWarnings(loader, volumes)),
+    ...separationWarnings(view, volumes, targetNodeId),
+  ];
+  const runs = runsInBackup(view, pin.stack, snapshot);
+  const warnings = [
+    ...(stack ? [] : alone()),
+    ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, volumes, targetNodeId)),
+    ...(release?.number === undefined ? migrationWarnings(view, [pin, ...others], runs) : []),
   ];
   return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
 }
@@ -201,10 +216,11 @@ function verificationWarnings(view: StoreView, { snapshot, snapshots }: RestoreC
 /** A volume of the backup's set that has since gone to another service is left alone. */
 function restoredWith(
   view: StoreView,
-  { name, snapshot, snapshots }: RestoreChoice,
+  { name, snapshot, snapshots, sources }: RestoreChoice,
   isLoaded: boolean,
 ): readonly string[] {
   if (isLoaded) return dumpCompanionsOf(view, name);
+  if (sources) return companionsOf(view, name).filter((other) => (sources.get(other)?.method ?? 'dump') !== 'dump');
   if (name !== snapshot.volume) return [];
   const companions = companionsOf(view, name);
   const isUnused = (volume: string): boolean => servicesMounting(view, volume).length === 0;

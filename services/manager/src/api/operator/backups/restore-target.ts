@@ -19,8 +19,7 @@ export function restoreTargets(
   usable: readonly Node[],
 ): readonly Node[] {
   const pin = view.get('pin', name);
-  const definitions = [pin?.definition, ...servicesMounting(view, name).map(({ mount }) => mount.volume)];
-  if (definitions.some(hasDriverSettings)) {
+  if (!isRestorable(view, name)) {
     throw refused(
       `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
         `Restore into a new volume with "swarmctl volume restore --from ${name} NEW_VOLUME", and copy the files.`,
@@ -44,6 +43,13 @@ export function restoreTargets(
   const suitable = candidates.filter((node) => refusalOf(node) === undefined);
   if (suitable.length > 0) return suitable;
   throw refused((candidates[0] && refusalOf(candidates[0])) ?? 'No node is ready. Run "swarmctl node ls" to see why.');
+}
+
+/** Whether a restore can set the volume's present data aside. */
+export function isRestorable(view: StoreView, name: string): boolean {
+  const mounts = servicesMounting(view, name).map(({ mount }) => mount);
+  const definitions = [view.get('pin', name)?.definition, ...mounts.map(({ volume }) => volume)];
+  return !definitions.some(hasDriverSettings) && mounts.every(({ type }) => type !== 'bind');
 }
 
 /** Names the volumes that the services also need on the node. */

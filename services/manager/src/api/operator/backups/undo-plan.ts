@@ -16,9 +16,8 @@ import { isAway, standaloneRefusal, targetRefusal } from '../../../volumes/local
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { temporaryNameOf } from '../../../volumes/local-volumes/operations/staging.ts';
-import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
-import type { OperationFacts } from './backup-plan.ts';
+import type { OperationFacts, StartPlan } from './backup-plan.ts';
 import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
@@ -26,9 +25,12 @@ import { separationWarnings } from './restore-target.ts';
 export function planUndo(
   view: StoreView,
   { name, force }: UndoVolumeRestoreRequest,
-  { principal, id, nowMs }: OperationFacts,
-): WritePlan<UndoVolumeRestoreResponse> {
+  { principal, id, nowMs, stack, release }: OperationFacts,
+): StartPlan<UndoVolumeRestoreResponse> {
   const pin = resolvePin(view, principal, name);
+  if (pin.lastRestore?.stack !== undefined && stack === undefined) {
+    refuse(`The volume "${name}" was restored with its stack. Run "swarmctl stack restore --undo ${pin.stack}".`);
+  }
   const pins = restoredTogether(pin, view.list('pin'))
     .map((one) => resolvePin(view, principal, one.id))
     .sort((a, b) => compareText(a.id, b.id));
@@ -53,6 +55,7 @@ export function planUndo(
     lastRestore?.runs?.replaced ?? lastRunsOf(view, stack, replacedAtMs);
   const parameters = RESTORE_STATE.write({
     volume: name,
+    ...(release && { release }),
     // A volume that did not exist becomes empty.
     copies: pins.map((one, index) => replacedCopyOf(one)?.name ?? temporaryNameOf(id, index)),
     staged: pins.map((one) => ({
@@ -63,12 +66,12 @@ export function planUndo(
       runs: runsOf(one),
     })),
   });
-  const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
+  const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters, stack });
   const warnings = [
     ...(nodeLostAtMs === undefined ? [] : [describeLoss(hostnameIn(view, targetNodeId), nodeLostAtMs)]),
     ...(gaps ? [describeGaps(gaps)] : []),
-    ...separationWarnings(view, volumes, targetNodeId),
-    ...migrationWarnings(view, pins, runsOf(pin)),
+    ...(stack ? [] : separationWarnings(view, volumes, targetNodeId)),
+    ...(release?.number === undefined ? migrationWarnings(view, pins, runsOf(pin)) : []),
   ];
   return { kind: 'change', change, result: () => ({ operation, replacedAtMs, warnings }) };
 }

@@ -7,23 +7,30 @@ import { verifiedServiceOf } from '../../../volumes/backups/data-checks.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { VERIFICATION_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';
-import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
-import type { OperationFacts } from './backup-plan.ts';
+import type { OperationFacts, StartPlan } from './backup-plan.ts';
+
+interface VerificationChoice {
+  readonly snapshot: VolumeSnapshot;
+  readonly targetNodeId: string;
+  readonly isOfStack?: boolean;
+  /** Volumes that another verification in the same change covers. */
+  readonly taken?: readonly string[];
+}
 
 /** The change that starts a verification on a node. Throws RpcError if it cannot start. */
 export function planVerification(
   view: StoreView,
-  { snapshot, targetNodeId }: { readonly snapshot: VolumeSnapshot; readonly targetNodeId: string },
+  { snapshot, targetNodeId, isOfStack = false, taken = [] }: VerificationChoice,
   { principal, id, nowMs }: OperationFacts,
-): WritePlan<VerifyVolumeResponse> {
+): StartPlan<VerifyVolumeResponse> {
   const pin = resolvePin(view, principal, snapshot.volume);
   const service = verifiedServiceOf(view, pin.id);
   deny(service && serviceCommandDenial(view, principal, service));
-  const set = verifiedSetOf(view, pin, snapshot.method);
+  const set = verifiedSetOf(view, pin, snapshot.method).filter((one) => !taken.includes(one.id));
   const refusal = firstBusyRefusal(set);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
-  const parameters = VERIFICATION_STATE.write({ volume: pin.id, snapshotId: snapshot.id });
+  const parameters = VERIFICATION_STATE.write({ volume: pin.id, snapshotId: snapshot.id, isOfStack });
   const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
   return { kind: 'change', change, result: () => ({ operation, snapshot }) };
 }

@@ -1,7 +1,14 @@
 import type { VolumeOperationsMethods, WatchVolumeOperationResponse } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { operationsOf, pinsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import {
+  groupIdOf,
+  joinParts,
+  operationsOf,
+  partsOf,
+  pinsOf,
+  writePins,
+} from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { isCancellable, mustFinish } from '../../../volumes/local-volumes/operations/phases.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { CurrentIndex } from '../base/current-index.ts';
@@ -34,12 +41,14 @@ export function volumeOperationHandlers(
       while (!context.signal.aborted) {
         const id = sent?.operation.id ?? operationId;
         const pin = resolvePin(store.view, guard.principalOf(context), name);
-        const operation = operationsOf(pin).find((one) => id === '' || one.id === id);
-        if (operation === undefined) {
+        const own = operationsOf(pin).find((one) => id === '' || groupIdOf(one) === id);
+        if (own === undefined) {
           const what = id === '' ? 'has not been moved, backed up or restored' : `has no operation ${id}`;
           throw new RpcError('not-found', `The volume "${name}" ${what}.`);
         }
-        const { awaited, ...progress } = volumeProgress.of(operation.id);
+        const parts = partsOf(store.view, own);
+        const operation = joinParts(parts);
+        const { awaited, ...progress } = volumeProgress.ofAll(parts.map((part) => part.id));
         const response = { operation, ...progress, ...(awaited !== '' && { awaited }) };
         if (!deepEqual(response, sent)) await out.write(response);
         if (operation.state !== 'running') return;
@@ -61,7 +70,7 @@ export function volumeOperationHandlers(
         }
         const operation = { ...running, cancelRequested: true };
         const change = writePins(pinsOf(view, running).map((pin) => ({ ...pin, operation })));
-        return { kind: 'change', change, result: () => ({ operation }) };
+        return { kind: 'change', change, result: () => ({ operation: joinParts(partsOf(view, operation)) }) };
       }),
   };
 }

@@ -167,7 +167,10 @@ export const operation: Filter<WatchVolumeOperationResponse> = (response, audien
   operation: visibleOperation(response.operation, audience),
 });
 
-export const backupList: Filter<ListVolumeBackupsResponse> = (response, audience) => ({
+export const backupList = <T extends Pick<ListVolumeBackupsResponse, 'failures'>>(
+  response: T,
+  audience: Audience,
+): T => ({
   ...response,
   failures: response.failures.map((failure) => visibleOperation(failure, audience)),
 });

@@ -9,6 +9,7 @@ import type {
   StacksMethods,
 } from '@skep/contracts';
 import { isStackName, normaliseOrigin, STACK_LABEL } from '@skep/objects';
+import { awaitsRestoredStack, stackRestoreOf } from '@skep/orchestration';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { isUpgraded, type StoreView } from '@skep/store';
 import {
@@ -60,21 +61,6 @@ export function stackHandlers(
     newest.state !== 'succeeded' &&
     (await dependencies.routeChecks?.()?.haveErrors(services)) === true;
 
-  /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
-  const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<RestoreSteps> => {
-    const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
-    const changes = [
-      ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
-      ...restored.map(({ spec, skipRun }) => ({ kind: 'service', spec, restore: { skipRun } }) as const),
-    ];
-    await dependencies.planChanges({ changes, validateOnly: true }, context).catch((error: unknown) => {
-      if (!(error instanceof RpcError) || error.code === 'unavailable') throw error;
-      const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
-      throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
-    });
-    return { removed, restored };
-  };
-
   return {
     beginDeploy: async ({ stack, origin, ...watch }, context) => {
       if (watch.token === '' || watch.token.length > TOKEN_LENGTH_MAX || watch.timeoutMs < 0) {
@@ -88,6 +74,7 @@ export function stackHandlers(
         const history = historyIn(view, stack);
         const { newest } = history;
         if (newest?.watch?.token === watch.token) return { history };
+        refuseDuringRestore(view, stack);
         if (newest && isBusy(history, steadyTimeMs(clock))) return { history, busyWith: newest };
         const names = recordPresent(history, hasErrors).map(nameOf);
         const isMixed = history.newest?.state !== 'succeeded' && names.length > 0;
@@ -103,20 +90,23 @@ export function stackHandlers(
       if (watch.rollbackOnFailure) {
         const { history, busyWith } = draft(before);
         const fallback = busyWith === undefined ? history.lastGood() : undefined;
-        if (fallback !== undefined) await checkRestore(before, fallback, context);
+        if (fallback !== undefined) await checkRestore(dependencies, before, fallback, context);
         checked = fallback?.number;
       }
       const begun = await access.write<BeginDeployResponse>(context, (view) => {
         const { history, busyWith } = draft(view);
         if (busyWith !== undefined) {
           const migration = protectedMigrations(history)[0]?.spec.annotations.name;
-          return { kind: 'unchanged', result: { busyWith: present(busyWith), ...(migration && { migration }) } };
+          return {
+            kind: 'unchanged',
+            result: { busyWith: presentRevision(busyWith), ...(migration && { migration }) },
+          };
         }
         const fallbackNumber = history.lastGood()?.number;
         // The history moved on during the check. The caller tries again, as after any other deploy.
         const [previous] = revisionsOf(view, stack);
         if (watch.rollbackOnFailure && fallbackNumber !== checked && previous !== undefined) {
-          return { kind: 'unchanged', result: { busyWith: present(previous) } };
+          return { kind: 'unchanged', result: { busyWith: presentRevision(previous) } };
         }
         return planOf(history, {
           ...(fallbackNumber !== undefined && { fallbackNumber }),
@@ -133,7 +123,7 @@ export function stackHandlers(
         refuseForeignServices(view, request);
         advance(history, request, clock.wallTimeMs());
         return planOf(history, {
-          ...(history.newest && { newest: present(history.newest) }),
+          ...(history.newest && { newest: presentRevision(history.newest) }),
           ...(request.step === 'unchanged' && history.newest?.failedPaths && { stillFails: true }),
         });
       }),
@@ -147,9 +137,10 @@ export function stackHandlers(
       if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
       const before = await access.read(context);
       const checked = historyIn(before, stack);
-      if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
+      refuseDuringRestore(before, stack);
+      if (checked.newest && holdsUpRollback(checked)) return { busyWith: presentRevision(checked.newest) };
       const target = chooseTarget(checked, stack, toNumber);
-      const steps = await checkRestore(before, target, context);
+      const steps = await checkRestore(dependencies, before, target, context);
       await checkRestoredImages(dependencies, before, steps, context.signal);
       const hasErrors = await stillHasErrors(checked);
       const items = [
@@ -166,7 +157,7 @@ export function stackHandlers(
         beginRollback(history, callerNameOf(view, context.caller), target, timeoutMs, acceptedOrigin(context, origin));
         return planOf(
           history,
-          history.newest === undefined ? {} : { revision: present(history.newest), warnings: { items } },
+          history.newest === undefined ? {} : { revision: presentRevision(history.newest), warnings: { items } },
         );
       });
     },
@@ -174,7 +165,7 @@ export function stackHandlers(
     listRevisions: async (request, context) => {
       const revisions = revisionsOf(await access.read(context, request), request.stack);
       const items = request.withWarnings && [...new Set(revisions.flatMap(({ warnings }) => warnings?.items ?? []))];
-      return { revisions: revisions.map(present), ...(items && { warnings: { items } }) };
+      return { revisions: revisions.map(presentRevision), ...(items && { warnings: { items } }) };
     },
 
     getRevisionChanges: async ({ stack, number, asRollback }, context) => {
@@ -197,8 +188,36 @@ export function stackHandlers(
   };
 }
 
+/** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
+export async function checkRestore(
+  dependencies: Pick<StackDependencies, 'planChanges'>,
+  view: StoreView,
+  target: StackRevision,
+  context: CallContext,
+): Promise<RestoreSteps> {
+  const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
+  const changes = [
+    ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
+    ...restored.map(({ spec, skipRun }) => ({ kind: 'service', spec, restore: { skipRun } }) as const),
+  ];
+  await dependencies.planChanges({ changes, validateOnly: true }, context).catch((error: unknown) => {
+    if (!(error instanceof RpcError) || error.code === 'unavailable') throw error;
+    const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
+    throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
+  });
+  return { removed, restored };
+}
+
+/** The restore would replace what the release writes. */
+function refuseDuringRestore(view: StoreView, stack: string): void {
+  const restore = stackRestoreOf(view, stack);
+  if (restore === undefined || awaitsRestoredStack(restore)) return;
+  const remedy = `Wait for it, or run "swarmctl volume cancel ${restore.volumes[0]}".`;
+  throw new RpcError('failed-precondition', `A restore of stack "${stack}" is in progress. ${remedy}`);
+}
+
 /** Only root on a manager is trusted to say who has logged in. */
-function acceptedOrigin({ caller }: CallContext, origin: RevisionOrigin = {}): RevisionOrigin {
+export function acceptedOrigin({ caller }: CallContext, origin: RevisionOrigin = {}): RevisionOrigin {
   return caller.kind === 'local' ? origin : { ...origin, login: '' };
 }
 
@@ -304,6 +323,6 @@ function planOf<T>(history: RevisionHistory, result: T): WritePlan<T> {
 }
 
 /** The content has registry credentials and the values of environment variables. */
-function present({ watch, warnings: _, ...revision }: StackRevision): StackRevision {
+export function presentRevision({ watch, warnings: _, ...revision }: StackRevision): StackRevision {
   return { ...revision, content: '', ...(watch && { watch: { ...watch, token: '' } }) };
 }

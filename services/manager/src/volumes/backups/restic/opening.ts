@@ -25,6 +25,25 @@ export async function openRepository(
   }
 }
 
+/** A directory can be another repository on each node. Nobody could then list or restore the whole backup. */
+export async function mustShareRepository(all: readonly Restic[]): Promise<void> {
+  const [first, ...others] = new Map(all.map((restic) => [restic.engine.nodeId, restic])).values();
+  if (first?.repository.isDirectory !== true || others.length === 0) return;
+  const call = { purpose: 'open the repository', command: ['restic', 'cat', 'config', '--no-lock'], isQuery: true };
+  const configOf = (restic: Restic): Promise<string> =>
+    restic.run(call).then(String, (error: unknown) => {
+      if (error instanceof ResticFailure && error.mayLackRepository) return '';
+      throw error;
+    });
+  const [config, ...configs] = await Promise.all([first, ...others].map(configOf));
+  const other = others.find((_, at) => configs[at] !== config);
+  if (other === undefined) return;
+  throw new OperationFailure(
+    `The stack has volumes on the nodes ${first.engine.name} and ${other.engine.name}, which do not share the ` +
+      `directory ${first.repository.address}. Use remote storage, or mount shared storage there on every node.`,
+  );
+}
+
 /** When the volume was last saved in the repository that this restic sees. Undefined if it never was. */
 export function savedAtMs(view: StoreView, { repository, engine }: Restic, pin: VolumePin): number | undefined {
   const { succeededAtMs, nodeId = pin.nodeId } = pin.backup ?? {};

@@ -4,6 +4,7 @@ import {
   findDebris,
   findExpired,
   findExpiredBackups,
+  findExpiredStackBackups,
   findUnneededArtifacts,
   findUntagged,
   GOOD_TAG,
@@ -14,8 +15,10 @@ import {
   toBackupRetention,
   toVolumeSnapshots,
 } from '@skep/objects';
+import type { VolumePin } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import { usedArtifacts } from '../artifacts/used-artifacts.ts';
+import { stackPolicies } from '../stack-volumes.ts';
 import { volumesWithPolicies } from '../volume-policies.ts';
 import { type LockContext, unlessLocked } from './repository-locks.ts';
 import type { Restic } from './restic.ts';
@@ -71,7 +74,7 @@ function expiredIn(
   const { id: clusterId = '', backups } = view.cluster() ?? {};
   const rules = [...volumesWithPolicies(view)].map(([name, { policy }]): readonly [string, RetentionRule] => {
     const pin = view.get('pin', name);
-    const identity = pin !== undefined && pin.copies === undefined ? '' : currentCopyOf(pin)?.identity;
+    const identity = pin && identityOf(pin);
     return [name, { retention: policy.retention, identity, stack: pin?.stack, isDue: due.includes(name) }];
   });
   const own = toVolumeSnapshots(snapshots).filter((one) => one.clusterId === clusterId);
@@ -79,6 +82,17 @@ function expiredIn(
   const states = snapshots.filter(({ tags }) => stateTags.every((tag) => tags.includes(tag)));
   return [
     ...findExpiredBackups(own, new Map(rules)),
+    ...[...stackPolicies(view)].flatMap(([stack, { retention }]) => {
+      const pins = view.list('pin').filter((pin) => pin.stack === stack);
+      const identities = new Map(pins.map((pin) => [pin.id, identityOf(pin)]));
+      return pins.some(({ id }) => due.includes(id))
+        ? findExpiredStackBackups(own, { stack, retention }, identities)
+        : [];
+    }),
     ...(backups?.state === undefined ? [] : findExpired(oldestFirst(states), backups.state.retention)),
   ];
+}
+
+function identityOf(pin: VolumePin): string | undefined {
+  return pin.copies === undefined ? '' : currentCopyOf(pin)?.identity;
 }

@@ -5,7 +5,8 @@ import { identifyCopies } from '../copies/identify.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { completeInstallation } from '../operations/installation.ts';
 import { startOperation } from '../operations/operation-records.ts';
-import type { OperationRun, OperationRunner } from '../operations/operation-run.ts';
+import type { OperationGroup, OperationRunner } from '../operations/operation-group.ts';
+import type { OperationRun } from '../operations/operation-run.ts';
 import { type Labels, MOVE_STATE } from '../operations/operation-state.ts';
 import { isInPhase } from '../operations/phases.ts';
 import { createStaging } from '../operations/staging.ts';
@@ -28,11 +29,12 @@ export class MoveRunner implements OperationRunner {
     this.runPass = runPass;
   }
 
-  async run(run: OperationRun): Promise<void> {
+  async run(group: OperationGroup): Promise<void> {
+    const { lead: run } = group;
     if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) await this.prepare(run);
-    if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(run);
+    if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(group);
     const { labels } = MOVE_STATE.read(run.operation);
-    await completeInstallation(run, (volume) => ({ labels: labels[run.operation.volumes.indexOf(volume)] ?? {} }));
+    await completeInstallation(group, (volume) => ({ labels: labels[run.operation.volumes.indexOf(volume)] ?? {} }));
     await run.save({ notes: oldCopyNotes(run) });
   }
 
@@ -79,11 +81,12 @@ export class MoveRunner implements OperationRunner {
     }
   }
 
-  private async copyStopped(run: OperationRun): Promise<void> {
+  private async copyStopped(group: OperationGroup): Promise<void> {
+    const { lead: run } = group;
     refuseChangedCluster(run);
     if (!run.operation.stopsUsers) {
       await checkStoppable(run, 'refuse');
-      await takeStopTurn(run, 'stop');
+      await takeStopTurn(group);
     }
     await awaitStopped(run, 'refuse');
     refuseChangedCluster(run);

@@ -1,4 +1,5 @@
-import type { OperationRun, OperationRunner } from './operation-run.ts';
+import type { OperationRunner } from './operation-group.ts';
+import type { OperationRun } from './operation-run.ts';
 import { stagingNameOf } from './staging.ts';
 import { startContainers } from './volume-users.ts';
 

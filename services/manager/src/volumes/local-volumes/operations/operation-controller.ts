@@ -3,14 +3,24 @@ import { messageOf, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
+import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
-import { type OperationResult, pinsOf, withCleanedOperation, withEndedOperation } from './operation-records.ts';
-import { Cancellation, OperationRun, type OperationRunner } from './operation-run.ts';
+import { OperationGroup, type OperationRunner } from './operation-group.ts';
+import {
+  groupIdOf,
+  type OperationResult,
+  partsOf,
+  pinsOf,
+  withCleanedOperation,
+  withEndedOperation,
+  writePins,
+} from './operation-records.ts';
+import { Cancellation, OperationRun } from './operation-run.ts';
 import { STOP_STATE } from './operation-state.ts';
 import { isInPhase, kindOf, rulesOf } from './phases.ts';
-import { withAbandonedSwap } from './reversal.ts';
+import { maybeBeginReversal, withAbandonedSwap } from './reversal.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
 /** Operations of one kind that run at the same time. The others stay in their first phase. */
@@ -23,7 +33,7 @@ const UNRECORDED_CLEANUPS_MAX = 120;
 
 type RunFactory = (operation: VolumeOperation, signal: AbortSignal) => OperationRun;
 
-/** Runs on the leader. Takes every operation of one kind to its end, and cleans up after it. A key is its ID. */
+/** Runs on the leader. Takes every operation of one kind to its end, and cleans up after it. */
 export class OperationController extends KeyedJobs<VolumeDataContext> {
   readonly name: string;
   private readonly runner: OperationRunner;
@@ -42,16 +52,16 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     const isQueued = (operation: VolumeOperation): number => Number(isInPhase(operation, 'waiting'));
     return this.listWork()
       .toSorted((a, b) => isQueued(a) - isQueued(b))
-      .map(({ id }) => id);
+      .map(keyOf);
   }
 
   protected override follow({ kind, object }: ChangeEvent): void {
     const operation = kind === 'pin' ? this.workOf(object) : undefined;
-    if (operation !== undefined) this.mark(operation.id);
+    if (operation !== undefined) this.mark(keyOf(operation));
   }
 
-  protected async runJob(id: string, signal: AbortSignal): Promise<number | undefined> {
-    const operation = this.listWork().find((one) => one.id === id);
+  protected async runJob(key: string, signal: AbortSignal): Promise<number | undefined> {
+    const operation = this.listWork().find((one) => keyOf(one) === key);
     if (operation === undefined) return undefined;
     await (operation.state === 'running' ? this.complete(operation, signal) : this.cleanUp(operation, signal));
     return 0;
@@ -69,50 +79,57 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
   }
 
   private async complete(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
-    const { clock, logger, progress } = this.dependencies;
-    const { id, volumes } = operation;
-    const { kind } = this.runner;
+    const { store, clock, logger, progress } = this.dependencies;
+    const parts = partsOf(store.view, operation);
+    const createGroup = (): OperationGroup => new OperationGroup(parts.map((part) => this.createRun(part, leading)));
     try {
-      const attempt = this.createRun(operation, leading);
+      const attempt = createGroup();
       const result = await this.perform(attempt, leading);
-      const run = this.createRun(operation, leading);
-      if (leading.aborted || pinsOf(run.view, operation).length === 0) return;
-      await run.updatePins((pin) => {
-        const { error, unhealthy, quoted } = attempt.withQuotes({ ...run.operation, ...result });
+      if (leading.aborted || pinsOf(store.view, operation).length === 0) return;
+      if (result.state !== 'succeeded' && (await maybeBeginReversal(createGroup(), result.error))) return;
+      const end = (run: OperationRun, pin: VolumePin): VolumePin => {
+        const { error, unhealthy, quoted } = run.withQuotes({ ...run.operation, ...result });
         const stored = { ...result, error, ...(unhealthy !== undefined && { unhealthy }), ...(quoted && { quoted }) };
         const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), stored, clock.wallTimeMs());
         return this.runner.conclude?.(ended, mustExist(ended.history?.items[0], 'the ended operation')) ?? ended;
-      });
-      logger[result.state === 'failed' ? 'warn' : 'info']('volume-operation-ended', { kind, volumes, ...result });
+      };
+      await proposeUntilApplied(this.dependencies, leading, () =>
+        writePins(attempt.parts.flatMap((run) => run.pins.map((pin) => end(run, pin)))),
+      );
+      const facts = { kind: this.runner.kind, volumes: attempt.volumes, ...result };
+      logger[result.state === 'failed' ? 'warn' : 'info']('volume-operation-ended', facts);
     } finally {
-      progress.forget(id);
+      for (const { id } of parts) progress.forget(id);
     }
   }
 
-  private async perform(run: OperationRun, leading: AbortSignal): Promise<OperationResult> {
-    const watching = watchOperation(run).then((reason) => reason && run.fail(reason));
+  private async perform(group: OperationGroup, leading: AbortSignal): Promise<OperationResult> {
+    const { lead, parts } = group;
+    const watching = parts.map((run) => watchOperation(group, run).then((reason) => reason && group.fail(reason)));
     try {
-      await this.attemptInTurn(run);
-      return { state: 'succeeded', error: '', needsCleanup: !(await removeLeftovers(run, this.runner)) };
+      await this.attemptInTurn(group);
+      const cleaned = await group.each((run) => removeLeftovers(run, this.runner));
+      return { state: 'succeeded', error: '', needsCleanup: cleaned.includes(false) };
     } catch (thrown) {
-      const error: unknown = run.signal.aborted ? run.signal.reason : thrown;
-      if (rulesOf(run.operation).stage === 'done') return { ...unjudged(run.operation, error), needsCleanup: true };
+      const error: unknown = lead.signal.aborted ? lead.signal.reason : thrown;
+      if (rulesOf(lead.operation).stage === 'done') return { ...unjudged(group, error), needsCleanup: true };
       if (error instanceof Cancellation) return { state: 'cancelled', error: '', needsCleanup: true };
       if (!(error instanceof OperationFailure) && !leading.aborted) {
-        this.dependencies.logger.error('volume-operation-failed', { volumes: run.operation.volumes, error });
+        this.dependencies.logger.error('volume-operation-failed', { volumes: group.volumes, error });
       }
       return { state: 'failed', error: messageOf(error), needsCleanup: true };
     } finally {
-      run.fail(new OperationFailure('The operation has ended.'));
-      await watching;
+      group.fail(new OperationFailure('The operation has ended.'));
+      await Promise.all(watching);
     }
   }
 
-  private async attemptInTurn(run: OperationRun): Promise<void> {
-    const { attempt } = await this.turns.hold(run.signal, async () => {
-      run.reportActivity();
-      const started = attemptOperation(run, this.runner);
-      const idle = run.waitUntil(() => run.idleMs >= IDLE_TURN_MS_MAX, Number.POSITIVE_INFINITY, IDLE_POLL_MS);
+  private async attemptInTurn(group: OperationGroup): Promise<void> {
+    const { lead } = group;
+    const { attempt } = await this.turns.hold(lead.signal, async () => {
+      lead.reportActivity();
+      const started = attemptOperation(group, this.runner);
+      const idle = lead.waitUntil(() => group.idleMs >= IDLE_TURN_MS_MAX, Number.POSITIVE_INFINITY, IDLE_POLL_MS);
       await Promise.race([started, idle]).catch(() => undefined);
       return { attempt: started };
     });
@@ -127,18 +144,22 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       // A pin brings this job back. If the volume has been removed meanwhile, only this call knows of the leftovers.
       if (pins().length > 0 || leading.aborted || attempt === UNRECORDED_CLEANUPS_MAX) return;
     }
-    await run
-      .updatePins((pin) => withCleanedOperation(pin, operation.id), pins)
-      .catch((error: unknown) => {
-        if (pins().length > 0) throw error;
-      });
+    await proposeUntilApplied(this.dependencies, leading, () =>
+      pins().length === 0 ? undefined : writePins(pins().map((pin) => withCleanedOperation(pin, operation.id))),
+    );
   }
 }
 
+/** The parts of an operation run in one job, and each is cleaned up by itself. */
+function keyOf(operation: VolumeOperation): string {
+  return operation.state === 'running' ? groupIdOf(operation) : operation.id;
+}
+
 /** The result of an operation that has done its work on the data, and was ended while it waited for the services. */
-function unjudged(operation: VolumeOperation, error: unknown): Omit<OperationResult, 'needsCleanup'> {
-  const { isJudged } = STOP_STATE.read(operation);
-  const isOpen = operation.stoppedAtMs !== undefined && !isJudged && !(error instanceof Cancellation);
+function unjudged({ parts }: OperationGroup, error: unknown): Omit<OperationResult, 'needsCleanup'> {
+  const isOpen =
+    !(error instanceof Cancellation) &&
+    parts.some(({ operation }) => operation.stoppedAtMs !== undefined && !STOP_STATE.read(operation).isJudged);
   const unhealthy = `It is not known whether the volume's services are healthy. ${messageOf(error)}`;
   return { state: 'succeeded', error: '', ...(isOpen && { unhealthy }) };
 }

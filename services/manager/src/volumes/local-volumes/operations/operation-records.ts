@@ -1,8 +1,8 @@
 import { compareText, mustExist } from '@skep/base';
-import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import type { StackOperation, VolumeOperation, VolumePin } from '@skep/contracts';
 import { type Change, type StoreView, writeOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
-import { kindOf, type OperationKind, type Phase } from './phases.ts';
+import { kindOf, type OperationKind, type Phase, rankOf } from './phases.ts';
 import type { EncodedState } from './state-codec.ts';
 
 /** Ended operations that a pin keeps. */
@@ -15,6 +15,7 @@ export interface OperationRequest {
   readonly nowMs: number;
   readonly targetNodeId?: string;
   readonly parameters?: EncodedState;
+  readonly stack?: StackOperation | undefined;
 }
 
 export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup' | 'unhealthy' | 'quoted'>;
@@ -22,7 +23,7 @@ export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCl
 /** A new operation on pins of one node, and the change that starts it. A pin of version 0 is created. */
 export function startOperation(
   pins: readonly VolumePin[],
-  { id, kind, nowMs, targetNodeId = '', parameters }: OperationRequest,
+  { id, kind, nowMs, targetNodeId = '', parameters, stack }: OperationRequest,
 ): { readonly operation: VolumeOperation; readonly change: Change } {
   const operation: VolumeOperation = {
     id,
@@ -41,6 +42,7 @@ export function startOperation(
     cancelRequested: false,
     stoppedContainerIds: [],
     needsCleanup: false,
+    ...(stack && { stack }),
   };
   return { operation, change: writePins(pins.map((pin) => ({ ...pin, operation }))) };
 }
@@ -49,7 +51,8 @@ export function startOperation(
 export function busyRefusal({ id, operation, doubt }: VolumePin): string | undefined {
   if (operation !== undefined) {
     const remedy = `Wait for it, or run "swarmctl volume cancel ${id}".`;
-    return `A ${kindOf(operation)} of volume "${id}" is in progress. ${remedy}`;
+    const subject = operation.stack ? `stack "${operation.stack.name}"` : `volume "${id}"`;
+    return `A ${kindOf(operation)} of ${subject} is in progress. ${remedy}`;
   }
   if (doubt === undefined) return undefined;
   const remedy = doubt.conflict || 'Try again in a minute, when the nodes have reported their copies.';
@@ -74,6 +77,47 @@ export function pinsOf(view: StoreView, { id, volumes }: VolumeOperation): reado
 /** The pin's operation in progress and its ended ones, newest first. */
 export function operationsOf(pin: VolumePin | undefined): readonly VolumeOperation[] {
   return [...(pin?.operation === undefined ? [] : [pin.operation]), ...(pin?.history?.items ?? [])];
+}
+
+/** What identifies a part of a stack's operation. Helpers and staging volumes are named after its own ID. */
+export function partOf(stack: StackOperation, index: number): Pick<OperationRequest, 'id' | 'stack'> {
+  return { id: `${stack.id}p${index}`, stack };
+}
+
+/** The ID that an operation shares with its other parts. */
+export function groupIdOf({ id, stack }: VolumeOperation): string {
+  return stack?.id ?? id;
+}
+
+/** All parts of the operation, ordered by their first volumes. */
+export function partsOf(view: StoreView, operation: VolumeOperation): readonly VolumeOperation[] {
+  if (operation.stack === undefined) return [operation];
+  const parts = view
+    .list('pin')
+    .flatMap((pin) => operationsOf(pin).find((one) => one.stack?.id === operation.stack?.id) ?? []);
+  const distinct = new Map([...parts, operation].map((part) => [part.id, part]));
+  return [...distinct.values()].sort((a, b) => compareText(a.volumes[0] ?? '', b.volumes[0] ?? ''));
+}
+
+/** The parts as the one operation that users see. It is in the phase of the slowest. */
+export function joinParts(parts: readonly VolumeOperation[]): VolumeOperation {
+  const slowest = mustExist(parts.toSorted((a, b) => rankOf(a) - rankOf(b))[0], "an operation's part");
+  if (slowest.stack === undefined) return slowest;
+  const all = (read: (part: VolumeOperation) => readonly string[]): string[] => [...new Set(parts.flatMap(read))];
+  const common = (key: 'sourceNodeId' | 'targetNodeId'): string =>
+    parts.every((part) => part[key] === slowest[key]) ? slowest[key] : '';
+  const [unhealthy, outputs] = [all((one) => [one.unhealthy ?? []].flat()), all((one) => one.quoted?.outputs ?? [])];
+  return {
+    ...slowest,
+    id: slowest.stack.id,
+    volumes: all(({ volumes }) => volumes).sort(compareText),
+    sourceNodeId: common('sourceNodeId'),
+    targetNodeId: common('targetNodeId'),
+    notes: all(({ notes }) => notes),
+    cancelRequested: parts.some(({ cancelRequested }) => cancelRequested),
+    ...(unhealthy.length > 0 && { unhealthy: unhealthy.join(' ') }),
+    ...(outputs.length > 0 && { quoted: { outputs } }),
+  };
 }
 
 export function writePins(pins: readonly VolumePin[]): Change {

@@ -8,24 +8,13 @@ import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
 import { operationsOf, pinsOf, writePins } from './operation-records.ts';
-import { holdsUsersSinceMs, nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
+import { holdsUsersSinceMs, nodesNeededBy, type Phase, rulesOf } from './phases.ts';
 import type { EncodedState } from './state-codec.ts';
 
 const BARRIER_DEADLINE_MS = 10_000;
 const POLL_MS = 50;
 /** For a node whose tunnels work to open a new session. */
 const RETURN_WAIT_MS_MAX = 15_000;
-
-/** What one kind of operation does. */
-export interface OperationRunner {
-  readonly kind: OperationKind;
-  /** Continues from the stored phase. It is called again after an interruption, and by the next leader. */
-  run(run: OperationRun): Promise<void>;
-  /** Undoes what must not outlast the operation, however it ends. Repeated until it resolves. */
-  cleanUp?(run: OperationRun): Promise<void>;
-  /** Changes a pin in the transaction that ends the operation. */
-  conclude?(pin: VolumePin, ended: VolumeOperation): VolumePin;
-}
 
 /** What a step can store. `parameters` and `notes` are added to the existing ones. */
 export interface OperationUpdate
@@ -44,14 +33,15 @@ export class Cancellation extends Error {
 type OwnHelper = Omit<HelperSpec, 'operationId'>;
 type OwnOptions = Partial<Omit<HelperOptions, 'confirm' | 'awaitNode'>>;
 
-/** One leader's attempt at an operation: its record, and its access to the nodes. */
+/** One leader's attempt at an operation, or at one part of a stack's: its record, and its access to the nodes. */
 export class OperationRun {
   readonly context: VolumeDataContext;
   /** Aborts when leadership is lost, the operation is cancelled, or it fails in the background. */
   readonly signal: AbortSignal;
+  /** What `quote` has marked. The parts of an operation share it, because they end with one error. */
+  outputs = new Set<string>();
   private readonly initial: VolumeOperation;
   private readonly failed = new AbortController();
-  private readonly outputs = new Set<string>();
   private activeAtMs: number;
   private wasNodeAbsent = false;
 
@@ -69,6 +59,13 @@ export class OperationRun {
   /** As it is stored now. */
   get operation(): VolumeOperation {
     return this.operationIn(this.view);
+  }
+
+  /** Those that have the operation in progress. Throws OperationFailure if there are none. */
+  get pins(): readonly VolumePin[] {
+    const pins = pinsOf(this.view, this.initial);
+    if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
+    return pins;
   }
 
   /** The view and the operation with their times on the context's timeline. They are for reading only. */
@@ -179,25 +176,24 @@ export class OperationRun {
   }
 
   /** Stores the update in all of the operation's pins, in one transaction with `change`. */
-  async save(update: OperationUpdate, change = (pin: VolumePin): VolumePin => pin): Promise<void> {
+  async save(update: OperationUpdate, change?: (pin: VolumePin) => VolumePin): Promise<void> {
+    await proposeUntilApplied(this.context, this.signal, () => writePins(this.pinsWith(update, change)));
+  }
+
+  /** The pins that `save` is about to store. */
+  pinsWith(update: OperationUpdate, change = (pin: VolumePin): VolumePin => pin): readonly VolumePin[] {
     if (update.phase !== undefined) {
       this.report(0, 0);
       this.reportActivity();
     }
-    const nowMs = this.context.clock.wallTimeMs();
-    await this.updatePins((pin) => ({ ...change(pin), operation: this.withQuotes(this.updated(update, nowMs)) }));
+    const pins = this.pins;
+    const operation = this.withQuotes(this.updated(update, this.context.clock.wallTimeMs()));
+    return pins.map((pin) => ({ ...change(pin), operation }));
   }
 
-  /** Changes the pins that have the operation in progress, or those that `select` returns, in one transaction. */
-  async updatePins(
-    change: (pin: VolumePin) => VolumePin,
-    select = (): readonly VolumePin[] => pinsOf(this.view, this.initial),
-  ): Promise<void> {
-    await proposeUntilApplied(this.context, this.signal, () => {
-      const pins = select();
-      if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
-      return writePins(pins.map(change));
-    });
+  /** Changes the pins that have the operation in progress, in one transaction. */
+  async updatePins(change: (pin: VolumePin) => VolumePin): Promise<void> {
+    await proposeUntilApplied(this.context, this.signal, () => writePins(this.pins.map(change)));
   }
 
   /** Polls until the condition holds. False if it still does not after `limitMs`. */

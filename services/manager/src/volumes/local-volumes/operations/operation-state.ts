@@ -1,5 +1,5 @@
 // What each kind of operation stores between its steps. A list with an item for each volume has the operation's order.
-import type { BackupMethod, CompletedRun, DataGap, VerifiedBackup, VolumePin } from '@skep/contracts';
+import type { BackupMethod, CompletedRun, DataGap, RevisionOrigin, VerifiedBackup, VolumePin } from '@skep/contracts';
 import { BACKUP_METHODS } from '@skep/objects';
 import type { Member } from '@skep/orchestration';
 import { type Field, flag, integer, json, latch, StateCodec, text, words } from './state-codec.ts';
@@ -22,6 +22,17 @@ export interface StagedVolume {
   readonly snapshotId?: string;
   /** The last runs of one-shot services that it includes. Default: those of the data which it replaces. */
   readonly runs?: readonly CompletedRun[];
+}
+
+/** The rollback that goes with a stack's restore. */
+export interface RestoredRelease {
+  /** The revision to return to. Unset to keep the running one. */
+  readonly number?: number;
+  /** Empty in an undo. */
+  readonly backupId: string;
+  readonly user: string;
+  readonly origin?: RevisionOrigin;
+  readonly timeoutMs?: number;
 }
 
 /** The volume that was named, or whose schedule was due. */
@@ -51,6 +62,12 @@ export const INSTALLATION_STATE = new StateCodec({
   setAside: words('setAside'),
   /** Those of them that were empty. */
   empty: words('empty'),
+  /** The volumes whose pinned copy the target node had under a former node ID. */
+  rejoined: words('rejoined'),
+  /** Only in a stack's restore. */
+  release: json<RestoredRelease | undefined>('release', undefined),
+  /** All services of that stack were healthy before the stop. */
+  wasHealthy: flag('healthy'),
   /** Each pin as it was, for as long as its switch can be taken back. */
   before: json<readonly Placement[] | undefined>('before', undefined),
   /** Why it is taken back. */
@@ -68,6 +85,8 @@ export const STAGING_STATE = new StateCodec({
   snapshotId: text('snapshot'),
   /** Each volume's own backup, or empty if it is filled from another's. */
   snapshotIds: words('snapshots'),
+  /** Each volume's backup, where a stack's backup decides that. Otherwise the named volume's backup does. */
+  sourceIds: words('sources'),
   /** The service whose restore command must load the dump. Empty if the snapshot's files may be restored. */
   serviceId: text('service'),
   /** A key for each temporary volume through which the copy of the service sees live folders. It only grows. */
@@ -96,6 +115,10 @@ export const BACKUP_STATE = new StateCodec({
   isScheduled: latch('scheduled'),
   allowsEmpty: latch('allowEmpty'),
   pausedIds: words('paused'),
+  /** The revision whose deploy waits for it. 0 for none. */
+  beforeRelease: integer('beforeRelease'),
+  /** The ID of the stack's backup, once that counts. */
+  backupId: text('backup'),
   /** Set once the backup counts. */
   snapshotId: text('snapshot'),
   sizeBytes: integer('size'),
@@ -108,9 +131,8 @@ export const BACKUP_STATE = new StateCodec({
   clockSkewMs: integer('skew'),
 });
 
-export type BackupRequest = Pick<
-  ReturnType<typeof BACKUP_STATE.read>,
-  'volume' | 'method' | 'isScheduled' | 'allowsEmpty'
+export type BackupRequest = Partial<
+  Pick<ReturnType<typeof BACKUP_STATE.read>, 'isScheduled' | 'allowsEmpty' | 'beforeRelease'>
 >;
 
 export const RESTORE_STATE = new StateCodec({
@@ -134,4 +156,6 @@ export const VERIFICATION_STATE = new StateCodec({
   newerVerified: words('newerVerified'),
   /** The data is to blame for its failure. */
   isRejected: latch('rejected'),
+  /** It is one of a stack's verifications, which starts a service only for a command of the policy. */
+  isOfStack: latch('ofStack'),
 });

@@ -59,6 +59,10 @@ const PHASES = {
     stopping: ON_TARGET,
     ...INSTALLATION,
     reverting: { ...ON_SOURCE, stage: 'binding' },
+    // Only in a stack's restore: the services of its revision are written.
+    releasing: { needs: [], stage: 'binding' },
+    // Like "reverting", for a part of it whose former data is untouched, or has left the cluster with its node.
+    withdrawing: { needs: [], stage: 'binding' },
   },
   verification: {
     waiting: ON_TARGET,
@@ -81,6 +85,11 @@ export function rulesOf(operation: VolumeOperation): PhaseRules {
   return phases[operation.phase] ?? ON_BOTH;
 }
 
+/** Grows as an operation stages its data. From then on, the parts of an operation change their phase together. */
+export function rankOf(operation: VolumeOperation): number {
+  return Object.keys(PHASES[kindOf(operation)]).indexOf(operation.phase);
+}
+
 export function isInPhase({ phase }: VolumeOperation, ...phases: readonly Phase[]): boolean {
   return phases.some((one) => one === phase);
 }
@@ -98,7 +107,9 @@ export function isCancellable(operation: VolumeOperation): boolean {
 /** Whether giving up now would leave the pinned copy with data that the operation does not report. */
 export function mustFinish(operation: VolumeOperation): boolean {
   if (operation.kind !== 'restore' || rulesOf(operation).stage !== 'binding') return false;
-  return operation.sourceNodeId === operation.targetNodeId || isInPhase(operation, 'reverting');
+  return (
+    operation.sourceNodeId === operation.targetNodeId || isInPhase(operation, 'reverting', 'releasing', 'withdrawing')
+  );
 }
 
 /** Since when the operation has kept the volumes' users stopped or paused. Undefined if it does not. */

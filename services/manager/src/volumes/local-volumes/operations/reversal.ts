@@ -11,9 +11,10 @@ import {
 } from '@skep/objects';
 import { pinAt, tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
+import type { OperationGroup } from './operation-group.ts';
 import type { OperationRun } from './operation-run.ts';
 import { INSTALLATION_STATE, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
-import { isInPhase } from './phases.ts';
+import { isInPhase, type Phase } from './phases.ts';
 import {
   hasChangedSinceInstall,
   rescuedNameOf,
@@ -22,17 +23,55 @@ import {
   swappedBy,
   uninstallStaging,
 } from './staging.ts';
-import { awaitStopped, resumeUsers } from './volume-users.ts';
+import { awaitAllStopped, resumeUsers } from './volume-users.ts';
 
 /** A task that ended sooner never came up. */
 const SERVED_MS_MIN = 1_000;
 
+/** How a part ends its reversal. */
+interface Reversal {
+  readonly notes?: readonly string[];
+  readonly change: (pin: VolumePin) => VolumePin;
+}
+
+/**
+ * For a restore that has failed during its swap or its reversal. False if it can end now, because it has changed no
+ * pinned copy, or nothing more can be put back.
+ */
+export async function maybeBeginReversal(group: OperationGroup, error: string): Promise<boolean> {
+  const { lead, parts, stack } = group;
+  if (lead.operation.kind !== 'restore' || !group.isIn('installing', 'releasing', 'reverting')) return false;
+  const nextOf = ({ view, operation }: OperationRun): Phase => {
+    const hasChanged = operation.sourceNodeId === operation.targetNodeId || isInPhase(operation, 'reverting');
+    return hasChanged && view.get('node', operation.sourceNodeId) !== undefined ? 'reverting' : 'withdrawing';
+  };
+  if (stack === undefined && nextOf(lead) === 'withdrawing') return false;
+  if (parts.every((run) => isInPhase(run.operation, nextOf(run)))) return false;
+  const failure = [INSTALLATION_STATE.read(lead.operation).failure, error].filter(Boolean).join(' ');
+  await group.save((run) => ({ phase: nextOf(run), parameters: INSTALLATION_STATE.write({ failure }) }));
+  return true;
+}
+
 /** Continues the phase "reverting", and ends in "reverted" unless another move has to take the volumes back. */
-export async function revert(run: OperationRun): Promise<void> {
+export async function revert(group: OperationGroup): Promise<void> {
+  const { lead, stack } = group;
+  await awaitAllStopped(group);
+  const reversals = new Map(await group.each(async (run) => [run, await takeBack(run)] as const));
+  const { release } = INSTALLATION_STATE.read(lead.operation);
+  if (stack && release) await lead.context.releases.takeBack(stack, release, lead.signal);
+  const parameters = INSTALLATION_STATE.write({ before: undefined });
+  await group.save(
+    (run) => ({ phase: 'reverted', stopsUsers: false, notes: reversals.get(run)?.notes ?? [], parameters }),
+    (pin, run) => reversals.get(run)?.change(pin) ?? pin,
+  );
+  await resumeUsers(group);
+}
+
+async function takeBack(run: OperationRun): Promise<Reversal> {
   const { kind, sourceNodeId, targetNodeId } = run.operation;
   const isInPlace = sourceNodeId === targetNodeId;
-  await awaitStopped(run, 'stop');
-  const hasTarget = kind === 'move' || isInPlace || run.isReachable(targetNodeId);
+  const awaitsTarget = kind === 'move' || (isInPlace && isInPhase(run.operation, 'reverting'));
+  const hasTarget = awaitsTarget || run.isReachable(targetNodeId);
   if (hasTarget) await mustBeUnused(run);
   const { before, isUnchanged, isWritten } = INSTALLATION_STATE.read(run.operation);
   if (before !== undefined && !isUnchanged && !isWritten) {
@@ -46,21 +85,17 @@ export async function revert(run: OperationRun): Promise<void> {
       notes: isKept ? keptNotes(run, (name) => rescuedNameOf(run.operation, name), isUndo) : [],
     });
   }
-  if (hasTarget) {
-    if (INSTALLATION_STATE.read(run.operation).isWritten) await rescueInstalled(run);
-    await uninstallStaging(run);
-  }
-  const parameters = INSTALLATION_STATE.write({ before: undefined });
-  await run.save({ phase: 'reverted', stopsUsers: false, parameters }, (pin) =>
-    hasTarget ? formerPin(run, pin) : withAbandonedSwap(formerPin(run, pin), run.operation),
-  );
-  await resumeUsers(run);
+  if (!hasTarget) return { change: (pin) => withAbandonedSwap(formerPin(run, pin), run.operation) };
+  if (INSTALLATION_STATE.read(run.operation).isWritten) await rescueInstalled(run);
+  await uninstallStaging(run);
+  return { change: (pin) => formerPin(run, pin) };
 }
 
 /** If the operation leaves its target node in the middle of a swap, no undo can trust the copies that took part. */
 export function withAbandonedSwap(pin: VolumePin, operation: VolumeOperation): VolumePin {
   const copy = replacedCopyOf(pin);
-  const isSwapping = isInPhase(operation, 'installing', 'reverting') && swappedBy(operation).includes(pin.id);
+  const isSwapping =
+    isInPhase(operation, 'installing', 'reverting', 'withdrawing') && swappedBy(operation).includes(pin.id);
   if (!isSwapping || copy?.nodeId !== operation.targetNodeId) return pin;
   if (copy.name !== pin.id && copy.name !== stagedNameOf(operation, pin.id)) return pin;
   return withCopyRecords(
@@ -117,16 +152,15 @@ async function failForReturnMove(run: OperationRun): Promise<never> {
 }
 
 /** The source's copy goes back into service, because a program that failed may have damaged the target's. */
-async function leaveWrittenCopy(run: OperationRun): Promise<void> {
+function leaveWrittenCopy(run: OperationRun): Reversal {
   const { id, sourceNodeId: nodeId } = run.operation;
   const nowMs = run.context.clock.wallTimeMs();
-  const parameters = INSTALLATION_STATE.write({ before: undefined });
-  await run.save({ phase: 'reverted', stopsUsers: false, notes: keptNotes(run, (name) => name), parameters }, (pin) => {
+  const change = (pin: VolumePin): VolumePin => {
     const former = formerPin(run, pin);
     const { identity = id, gaps } = currentCopyOf(former) ?? {};
     return withCopyRecords(former, succeededRecords(pin, { nodeId, identity, gaps, nowMs, replacedBy: ADOPTION }));
-  });
-  await resumeUsers(run);
+  };
+  return { notes: keptNotes(run, (name) => name), change };
 }
 
 function keptNotes(

@@ -1,5 +1,7 @@
 import { judgeMember, type Member, type MemberVerdict, membersOf } from '@skep/orchestration';
+import type { OperationGroup } from './operation-group.ts';
 import type { OperationRun } from './operation-run.ts';
+import { INSTALLATION_STATE } from './operation-state.ts';
 import { NODE_AWAY_MS_MAX } from './phases.ts';
 import { membersStoppedBy } from './stop-turn.ts';
 
@@ -16,8 +18,29 @@ export interface ServiceVerdict {
   readonly notes: readonly string[];
 }
 
+/**
+ * A stack is judged like any other rollback. If only its data was restored, it may need a migration, so only a service
+ * that has one of the volumes can have regressed.
+ */
+export async function judgeInstallation(group: OperationGroup, isMonitored: boolean): Promise<ServiceVerdict> {
+  const { lead, stack, parts } = group;
+  const revision = stack && (await lead.context.releases.awaitVerdict(stack, lead.signal));
+  if (revision === undefined) return awaitServices(group, isMonitored);
+  const { state, error, number } = revision;
+  if (state === 'succeeded') return { unhealthy: '', isRegression: false, notes: [] };
+  const { release, wasHealthy } = INSTALLATION_STATE.read(lead.operation);
+  const mayGoBack = isMonitored && state === 'failed' && parts.every((run) => run.findAbsentNode() === undefined);
+  const isRegression =
+    mayGoBack && (release?.number === undefined ? (await awaitServices(group, true)).isRegression : wasHealthy);
+  return { unhealthy: `Revision ${number} has not converged. ${lead.quote(error)}`, isRegression, notes: [] };
+}
+
 /** Resolves when every replica that the operation stopped is healthy, one is broken, or their node stays away. */
-export async function awaitServices(run: OperationRun, isMonitored: boolean): Promise<ServiceVerdict> {
+export async function awaitServices(group: OperationGroup, isMonitored: boolean): Promise<ServiceVerdict> {
+  const { lead: run } = group;
+  const stopped = group.parts.filter(
+    ({ operation }) => operation.kind !== 'backup' || operation.stoppedAtMs !== undefined,
+  );
   const { clock, timeline } = run.context;
   // After an absence of the node or the leader, the replicas get their whole time again.
   let sinceMs = timeline.nowMs();
@@ -26,11 +49,10 @@ export async function awaitServices(run: OperationRun, isMonitored: boolean): Pr
   let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
   const isDecided = (): boolean => {
     const nowMs = timeline.nowMs();
-    if (run.operation.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? '')))
-      sinceMs = nowMs;
+    if (group.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? ''))) sinceMs = nowMs;
     else reachedAtMs = nowMs;
     if (staysAway()) return true;
-    verdicts = membersNow(run).map((member) => ({
+    verdicts = stopped.flatMap(membersNow).map((member) => ({
       ...judgeMember(run.view, member, { timeline, sinceMs, nowMs: clock.wallTimeMs(), isMonitored }),
       member,
     }));

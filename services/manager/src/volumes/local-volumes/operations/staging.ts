@@ -7,7 +7,6 @@ import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
 import { INSTALLATION_STATE, type Labels, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
-import { isInPhase } from './phases.ts';
 import { CHANGES_SCRIPT, RESCUE_SCRIPT, SWAP_SCRIPT, UNSWAP_SCRIPT } from './swap-scripts.ts';
 
 const ID_LENGTH = 8;
@@ -45,6 +44,21 @@ export async function createStaging(run: OperationRun): Promise<void> {
   }
 }
 
+/** Fails if the staged data could not be installed now. Returns the volumes that the target node lacks. */
+export async function checkInstallation(run: OperationRun): Promise<readonly string[]> {
+  const { operation } = run;
+  const node = run.node(operation.targetNodeId);
+  const [user] = await node.usersOf(operation.volumes);
+  if (user !== undefined) {
+    throw new OperationFailure(
+      `The container ${user.name} uses the copy of the volume on node ${node.name}. Remove it, and try again.`,
+    );
+  }
+  const swapped = swappedBy(operation);
+  const found = await Promise.all(swapped.map((name) => inspectReplaced(node, name)));
+  return swapped.filter((_, index) => found[index] === undefined);
+}
+
 /**
  * Flushes the staged data to disk, and puts it under the volumes' names. Data that the target node had under those
  * names is kept in new volumes. Returns the volumes that had any, or whose empty copy an undo needs. The users must be
@@ -56,20 +70,8 @@ export async function installStaging(
   rejoined: readonly string[],
 ): Promise<{ readonly setAside: readonly string[]; readonly empty: readonly string[] }> {
   const { operation } = run;
-  const { targetNodeId, volumes } = operation;
-  const node = run.node(targetNodeId);
-  const [user] = await node.usersOf(volumes);
-  if (user !== undefined) {
-    throw new OperationFailure(
-      `The container ${user.name} uses the copy of the volume on node ${node.name}. Remove it, and try again.`,
-    );
-  }
+  const node = run.node(operation.targetNodeId);
   const swapped = swappedBy(operation);
-  if (!isInPhase(operation, 'installing')) {
-    const found = await Promise.all(swapped.map((name) => inspectReplaced(node, name)));
-    const created = swapped.filter((_, index) => found[index] === undefined);
-    await run.save({ phase: 'installing', parameters: INSTALLATION_STATE.write({ created }) });
-  }
   for (const name of swapped) {
     if ((await inspectReplaced(node, name)) === undefined) await node.create(name, labelsOf(name));
     else await node.create(asideNameOf(operation, name), asideLabelsOf(run, name));

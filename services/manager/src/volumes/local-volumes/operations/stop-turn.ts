@@ -7,10 +7,12 @@ import { findAbsentPeer, isOnDownNode, type Member, membersOf, runningMigrationO
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
-import type { OperationRun } from './operation-run.ts';
+import type { OperationGroup } from './operation-group.ts';
+import { groupIdOf } from './operation-records.ts';
+import type { OperationRun, OperationUpdate } from './operation-run.ts';
 import { BACKUP_STATE, STOP_STATE } from './operation-state.ts';
 import { holdsUsersSinceMs } from './phases.ts';
-import { liveTasks } from './volume-users.ts';
+import { liveTasks, liveTasksOfStack } from './volume-users.ts';
 import { isAway } from '../moves/move-refusals.ts';
 
 /** A running job is then stopped like any other task, if it may start again. For a migration, the operation fails. */
@@ -29,6 +31,9 @@ const DECISIONS = new WeakMap<object, Permits>();
 /** A stop could cost a service its quorum, or the stopped task could not start again. A pause does neither. */
 export class UnsafeStop extends OperationFailure {}
 
+/** What becomes of a part's users. */
+export type Interrupt = 'stop' | 'pause';
+
 interface Obstacle {
   /** Ends the sentence "waiting for …". */
   readonly awaited: string;
@@ -40,8 +45,13 @@ interface Obstacle {
 /**
  * Waits until the users may be interrupted, and then stores that with the replicas concerned. A restore is urgent,
  * and waits only for work that would be cut. A pause ends no task, and so does not wait for replicas that are down.
+ * The users of a part for which `howOf` gives nothing keep running.
  */
-export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Promise<void> {
+export async function takeStopTurn(
+  group: OperationGroup,
+  howOf: (part: OperationRun) => Interrupt | undefined = () => 'stop',
+): Promise<void> {
+  const { lead: run } = group;
   const { store, clock } = run.context;
   const decisions = DECISIONS.get(store) ?? new Permits(1);
   DECISIONS.set(store, decisions);
@@ -54,13 +64,10 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
     return true;
   };
   const attempt = async (): Promise<boolean> => {
-    const members = membersOf(run.view, run.operation.volumes);
-    const obstacle = findObstacles(run, members, how).find((one) => !isOver(one));
+    const obstacle = group.parts.flatMap((part) => findObstacles(part, howOf(part))).find((one) => !isOver(one));
     run.reportWait(obstacle?.awaited);
     if (obstacle !== undefined) return false;
-    const parameters = STOP_STATE.write({ members: members.map((member) => withEarlierStop(run.operation, member)) });
-    const notes = how === 'stop' ? interruptionNotes(run) : [];
-    await run.save({ parameters, notes, stopsUsers: how === 'stop', holdsUsers: true });
+    await group.save((part) => toStop(part, howOf(part)));
     return true;
   };
   try {
@@ -68,6 +75,13 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
   } finally {
     run.reportWait(undefined);
   }
+}
+
+function toStop(run: OperationRun, how: Interrupt | undefined): OperationUpdate {
+  if (how === undefined) return {};
+  const members = membersOf(run.view, run.operation.volumes).map((member) => withEarlierStop(run.operation, member));
+  const notes = how === 'stop' ? interruptionNotes(run) : [];
+  return { parameters: STOP_STATE.write({ members }), notes, stopsUsers: how === 'stop', holdsUsers: true };
 }
 
 /** The replicas that the operation has interrupted. */
@@ -82,7 +96,8 @@ function withEarlierStop(operation: VolumeOperation, member: Member): Member {
   return earlier?.wasServing === true && earlier.specVersion === specVersion ? earlier : member;
 }
 
-function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop' | 'pause'): readonly Obstacle[] {
+function findObstacles(run: OperationRun, how: Interrupt | undefined): readonly Obstacle[] {
+  if (how === undefined) return [];
   const { view, operation } = run;
   const groups = groupsOf(view, operation.volumes);
   // A restore cannot cut off a migration on a lost node, and the site is down meanwhile.
@@ -95,11 +110,11 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
   const jobs = runningUsersOf(run).flatMap((service) => workObstacle(run, service, how) ?? []);
   if (operation.kind === 'restore') return [...migrations, ...jobs];
   const others = view.list('pin').flatMap(({ id, operation: other }) => {
-    if (other === undefined || other.id === operation.id || !isInterrupting(run, other)) return [];
+    if (other === undefined || groupIdOf(other) === groupIdOf(operation) || !isInterrupting(run, other)) return [];
     const isRelated = [...groupsOf(view, other.volumes)].some((group) => groups.has(group));
     return isRelated ? [obstacleOf(`the ${other.kind} of volume ${id}`, TURN_WAIT_MS_MAX)] : [];
   });
-  const peer = how === 'stop' ? findAbsentPeer(view, members) : undefined;
+  const peer = how === 'stop' ? findAbsentPeer(view, membersOf(view, operation.volumes)) : undefined;
   const restarts = how === 'stop' && operation.kind === 'backup' ? restartObstacles(run) : [];
   return [...migrations, ...jobs, ...others, ...(peer === undefined ? [] : [peerObstacle(peer)]), ...restarts];
 }
@@ -139,11 +154,7 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
 }
 
 /** Only a restore ends work that may not start again. Only a job is certain to end, and so worth a wait. */
-function workObstacle(
-  { view, operation }: OperationRun,
-  service: Service,
-  how: 'stop' | 'pause',
-): Obstacle | undefined {
+function workObstacle({ view, operation }: OperationRun, service: Service, how: Interrupt): Obstacle | undefined {
   const { name } = service.spec.annotations;
   const mayRepeat = !isUnrepeatable(service, view.list('service'));
   if (mayRepeat && !isJob(service.spec.mode)) return undefined;
@@ -161,11 +172,13 @@ function workObstacle(
   return mayRepeat ? wait : { ...wait, failure: new UnsafeStop(problem) };
 }
 
-/** The services with a task that runs with the volumes. One on a lost node cannot report its end. */
+/** The services with a running task that the operation interrupts. One on a lost node cannot report its end. */
 function runningUsersOf({ view, operation }: OperationRun): readonly Service[] {
-  const source = view.get('node', operation.sourceNodeId);
-  const services = liveTasks(view, operation.volumes, operation.sourceNodeId)
-    .filter(({ status }) => status.state === 'running' && source !== undefined && !isAway(source))
+  const { kind, stack, volumes, sourceNodeId } = operation;
+  const source = view.get('node', sourceNodeId);
+  const users = source === undefined || isAway(source) ? [] : liveTasks(view, volumes, sourceNodeId);
+  const services = (stack && kind === 'restore' ? liveTasksOfStack(view, stack.name) : users)
+    .filter(({ status }) => status.state === 'running')
     .flatMap(({ serviceId }) => view.get('service', serviceId) ?? []);
   return [...new Set(services)];
 }

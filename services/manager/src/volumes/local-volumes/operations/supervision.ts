@@ -1,8 +1,9 @@
 import { backOffMs, messageOf } from '@skep/base';
 import { hostnameIn } from '@skep/objects';
-import { isInterruption, OperationFailure } from '../operation-errors.ts';
+import { OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
-import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
+import type { OperationGroup, OperationRunner } from './operation-group.ts';
+import { Cancellation, type OperationRun } from './operation-run.ts';
 import { isInPhase, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
 import { resumeUsers } from './volume-users.ts';
 
@@ -18,51 +19,48 @@ const PAUSE_MS_MAX = 32_000;
 const WATCH_PERIOD_MS = 250;
 
 /** Runs an operation until it has succeeded, and repeats it after interruptions. */
-export async function attemptOperation(run: OperationRun, runner: OperationRunner): Promise<void> {
-  const { clock, logger } = run.context;
+export async function attemptOperation(group: OperationGroup, runner: OperationRunner): Promise<void> {
+  const { context, signal } = group.lead;
   for (let interruptions = 0; ; interruptions += 1) {
     try {
-      await awaitNodes(run);
-      run.beginAttempt();
-      const reachable = nodesOf(run).filter((id) => run.isReachable(id));
-      await Promise.all(reachable.map((id) => removeHelpers(run, id)));
-      return await runner.run(run);
+      await awaitNodes(group);
+      await group.each((run) => {
+        run.beginAttempt();
+        const reachable = nodesOf(run).filter((id) => run.isReachable(id));
+        return Promise.all(reachable.map((id) => removeHelpers(run, id)));
+      });
+      return await runner.run(group);
     } catch (error) {
-      run.signal.throwIfAborted();
-      if (!isInterruption(error) && !mayStemFromAbsence(run, error)) throw error;
-      if (interruptions >= INTERRUPTIONS_MAX && !mustFinish(run.operation)) {
+      signal.throwIfAborted();
+      if (!group.isPassing(error)) throw error;
+      if (interruptions >= INTERRUPTIONS_MAX && !group.parts.some(({ operation }) => mustFinish(operation))) {
         const problem = `The ${runner.kind} was interrupted ${interruptions + 1} times, last because`;
         throw new OperationFailure(`${problem} ${messageOf(error)}. Check the nodes, and try again.`);
       }
-      logger.warn('volume-operation-interrupted', { volumes: run.operation.volumes, error });
-      await clock.sleep(backOffMs(interruptions + 1, FIRST_PAUSE_MS, PAUSE_MS_MAX), run.signal);
+      context.logger.warn('volume-operation-interrupted', { volumes: group.volumes, error });
+      await context.clock.sleep(backOffMs(interruptions + 1, FIRST_PAUSE_MS, PAUSE_MS_MAX), signal);
     }
   }
 }
 
 /** `watchOperation` limits this wait. */
-async function awaitNodes(run: OperationRun): Promise<void> {
-  const poll = async (): Promise<boolean> => {
-    if (run.findAbsentNode() === undefined) return true;
+async function awaitNodes(group: OperationGroup): Promise<void> {
+  const isOverdue = (run: OperationRun): boolean => {
     const { operation, heldMs = Number.POSITIVE_INFINITY } = run;
-    const { stopsUsers, sourceNodeId } = operation;
-    const canResume = stopsUsers && rulesOf(operation).stage === 'open' && run.isReachable(sourceNodeId);
-    if (canResume && heldMs >= STOP_FOR_ABSENT_NODE_MS_MAX) await resumeUsers(run);
+    const canServe = operation.stack !== undefined || run.isReachable(operation.sourceNodeId);
+    const canResume = operation.stopsUsers && rulesOf(operation).stage === 'open' && canServe;
+    return canResume && heldMs >= STOP_FOR_ABSENT_NODE_MS_MAX;
+  };
+  const poll = async (): Promise<boolean> => {
+    if (group.parts.every((run) => run.findAbsentNode() === undefined)) return true;
+    if (group.parts.some(isOverdue)) await resumeUsers(group);
     return false;
   };
-  await run.waitUntil(poll, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
+  await group.lead.waitUntil(poll, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
 }
 
-/**
- * An absence also shows as a storage that cannot be reached, an image that no node has, or a wait that runs out. So
- * while the volume is untouched, only an attempt that had its nodes throughout can fail the operation.
- */
-function mayStemFromAbsence(run: OperationRun, error: unknown): boolean {
-  return !(error instanceof Cancellation) && rulesOf(run.operation).stage === 'open' && run.hasMissedNode();
-}
-
-/** Resolves with the reason to end an operation early, or with undefined when the run's signal aborts. */
-export async function watchOperation(run: OperationRun): Promise<Error | undefined> {
+/** Resolves with a part's reason to end an operation early, or with undefined when the run's signal aborts. */
+export async function watchOperation(group: OperationGroup, run: OperationRun): Promise<Error | undefined> {
   const { clock, progress } = run.context;
   let completeAtMs = clock.monotonicMs();
   let awayAtMs = Number.NEGATIVE_INFINITY;
@@ -74,7 +72,8 @@ export async function watchOperation(run: OperationRun): Promise<Error | undefin
     const nowMs = clock.monotonicMs();
     if (awayId === undefined) completeAtMs = nowMs;
     else awayAtMs = nowMs;
-    const idleMs = Math.min(run.idleMs, nowMs - awayAtMs);
+    const isWaiting = group.parts.some((part) => progress.of(part.operation.id).awaited !== '');
+    const idleMs = isWaiting ? 0 : Math.min(group.idleMs, nowMs - awayAtMs);
     const problem = awayId === undefined ? findStall(run, idleMs) : findAbsence(run, awayId, nowMs - completeAtMs);
     if (problem !== undefined) return new OperationFailure(problem);
     await clock.sleep(WATCH_PERIOD_MS, run.signal);
@@ -96,13 +95,13 @@ function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: 
 }
 
 function findStall(run: OperationRun, idleMs: number): string | undefined {
-  const { operation, context } = run;
+  const { operation } = run;
   const { stage, silenceMsMax = Number.POSITIVE_INFINITY } = rulesOf(operation);
   const heldMs = stage === 'open' ? run.heldMs : undefined;
   const outcome = heldMs === undefined ? '' : ', so its services were let run again';
   const suspects =
     operation.kind === 'backup' ? "the backup storage, the node's disk and any dump command" : 'the nodes';
-  if (idleMs >= silenceMsMax && context.progress.of(operation.id).awaited === '') {
+  if (idleMs >= silenceMsMax) {
     const problem = `It made no progress for ${silenceMsMax / 60_000} minutes in the phase ${operation.phase}`;
     return `${problem}${outcome}. Check ${suspects}.`;
   }

@@ -1,9 +1,11 @@
 import type { Task } from '@skep/contracts';
-import { hostnameIn } from '@skep/objects';
+import { hostnameIn, isTerminal, stackOfSpec } from '@skep/objects';
+import { isOnDownNode } from '@skep/orchestration';
 import { liveTasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeNode, VolumeUser } from '../volume-node.ts';
+import type { OperationGroup } from './operation-group.ts';
 import type { OperationRun } from './operation-run.ts';
 import { STOP_STATE } from './operation-state.ts';
 import { nodesNeededBy } from './phases.ts';
@@ -50,10 +52,36 @@ export async function awaitStopped(run: OperationRun, standalone: StandalonePoli
   );
 }
 
-/** Lets tasks start again, and starts the standalone containers that were stopped. */
-export async function resumeUsers(run: OperationRun): Promise<void> {
-  const notes = await startContainers(run);
-  await run.save({ stopsUsers: false, stoppedContainerIds: [], notes });
+/** The tasks that a stack's restore has yet to stop. Those on a lost node cannot report their end. */
+export function liveTasksOfStack(view: StoreView, stack: string): readonly Task[] {
+  return view
+    .list('service')
+    .flatMap(({ id, spec }) => (stackOfSpec(spec) === stack ? view.tasksOfService(id) : []))
+    .filter((task) => !isTerminal(task.status.state) && view.get('node', task.nodeId) && !isOnDownNode(view, task));
+}
+
+/** Like `awaitStopped`, for all parts of a restore or a move, and for the rest of their stack. */
+export async function awaitAllStopped(group: OperationGroup): Promise<void> {
+  const { lead, stack } = group;
+  await group.each((run) => awaitStopped(run, 'stop'));
+  const find = (): Task | undefined => stack && liveTasksOfStack(lead.view, stack.name)[0];
+  if (await lead.waitUntil(() => find() === undefined, STOP_WAIT_MS_MAX)) return;
+  throw new OperationFailure(
+    `The service ${find()?.serviceName} did not stop within ${STOP_WAIT_MS_MAX / 60_000} minutes. ` +
+      `Look at "swarmctl stack ps ${stack?.name}", and try again.`,
+  );
+}
+
+/** Lets tasks start again, and starts the standalone containers that the given parts have stopped. */
+export async function resumeUsers(group: OperationGroup, parts = group.parts): Promise<void> {
+  if (parts.length === 0) return;
+  // The cleanup starts the containers on a node that is away.
+  const present = parts.filter((run) => run.isReachable(run.operation.sourceNodeId));
+  const notes = await group.each(startContainers, present);
+  await group.save((run) => ({
+    stopsUsers: false,
+    ...(present.includes(run) && { stoppedContainerIds: [], notes: notes[present.indexOf(run)] ?? [] }),
+  }));
 }
 
 /** Starts the stopped standalone containers, unless their data has left the node. Returns notes for the user. */

@@ -1,0 +1,92 @@
+import type { BackUpStackRequest, BackUpStackResponse, StackBackup, VerifyStackResponse } from '@skep/contracts';
+import { isOnNodeDisk, stackOfSpec } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import { servicesMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
+import { backupPartsOf, savedPinsOf, volumesOfStack, withBackup } from '../../../volumes/backups/stack-volumes.ts';
+import { joinParts, partsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { checkBackup, type OperationFacts, type StartPlan } from './backup-plan.ts';
+import { planVerification } from './verification-plan.ts';
+
+/** The change that starts a stack's backup. Throws RpcError if it cannot start. */
+export function planStackBackup(
+  view: StoreView,
+  { stack, allowEmpty, deployToken }: BackUpStackRequest,
+  { principal, id, nowMs }: OperationFacts,
+): WritePlan<BackUpStackResponse> {
+  const saved = savedPinsOf(view, stack);
+  const warnings = unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id)));
+  const beforeRelease = deployToken === '' ? 0 : deployNumberOf(view, stack, deployToken);
+  if (beforeRelease !== 0) {
+    const busy = saved.find(({ operation }) => operation !== undefined)?.operation;
+    if (busy) return { kind: 'unchanged', result: { busyWith: joinParts(partsOf(view, busy)), warnings: [] } };
+    if (saved.length === 0) return { kind: 'unchanged', result: { warnings } };
+  }
+  if (saved.length === 0) {
+    const remedy = 'Check its name with "swarmctl stack ls", and its volumes with "swarmctl volume ls".';
+    throw new RpcError(
+      'failed-precondition',
+      [`Stack "${stack}" has no pinned volume with data.`, ...warnings, remedy].join(' '),
+    );
+  }
+  const parts = backupPartsOf(view, saved);
+  checkBackup(view, principal, parts);
+  const pins = withBackup(parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
+  const operation = joinParts(pins.flatMap((pin) => pin.operation ?? []));
+  return { kind: 'change', change: writePins(pins), result: () => ({ operation, warnings }) };
+}
+
+function deployNumberOf(view: StoreView, stack: string, token: string): number {
+  const [newest] = revisionsOf(view, stack);
+  if (newest?.state === 'applying' && newest.watch?.token === token) return newest.number;
+  throw new RpcError('aborted', `The deploy has lost its lease. See "swarmctl stack history ${stack}".`);
+}
+
+/** For the volumes that the stack has written to, and that its backup lacks. */
+function unsavedWarnings(view: StoreView, stack: string, saved: ReadonlySet<string>): readonly string[] {
+  return volumesOfStack(view, stack).flatMap((name) => {
+    const writer = servicesMounting(view, name).find(
+      ({ service, mount }) => stackOfSpec(service.spec) === stack && !mount.readOnly && !mount.project?.pinsOnWrite,
+    );
+    const pin = view.get('pin', name);
+    const isEmpty = pin !== undefined && pin.stack === stack;
+    if (writer === undefined || saved.has(name) || isEmpty) return [];
+    const other = pin?.stack === undefined ? 'belongs to no stack' : `belongs to stack "${pin.stack}"`;
+    const unpinned = isOnNodeDisk(writer.mount.volume) ? 'is not pinned to one node' : "is not on a node's disk";
+    return `The volume "${name}" ${pin === undefined ? unpinned : other}, so the backup lacks it.`;
+  });
+}
+
+/** The change that starts a verification of each part. `nodeFor` chooses where a volume's is to run. */
+export function planStackVerification(
+  view: StoreView,
+  backup: StackBackup,
+  nodeFor: (volume: string) => string,
+  facts: OperationFacts,
+): StartPlan<VerifyStackResponse> {
+  const plans: ReturnType<typeof planVerification>[] = [];
+  const warnings: string[] = [];
+  for (const snapshot of backup.parts) {
+    const { volume } = snapshot;
+    if (plans.some(({ result }) => result().operation.volumes.includes(volume))) continue;
+    if (view.get('pin', volume)?.stack !== backup.stack) {
+      warnings.push(`The stack no longer has the volume "${volume}", so that part is not verified.`);
+      continue;
+    }
+    const taken = plans.flatMap(({ result }) => result().operation.volumes);
+    const choice = { snapshot, targetNodeId: nodeFor(volume), isOfStack: true, taken };
+    plans.push(planVerification(view, choice, { ...facts, id: `${facts.id}p${plans.length}` }));
+  }
+  if (plans.length === 0) {
+    throw new RpcError(
+      'failed-precondition',
+      `Stack "${backup.stack}" has none of the backup's volumes. Deploy it first.`,
+    );
+  }
+  const operations = plans.map(({ result }) => result().operation);
+  const change = joinChanges(plans.map((plan) => plan.change));
+  return { kind: 'change', change, result: () => ({ backup, operations, warnings }) };
+}
