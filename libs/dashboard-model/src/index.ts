@@ -2,6 +2,7 @@ export { ClusterPicture } from './cluster-picture.ts';
 export { toEditableFile } from './editable-file.ts';
 export { EventSummaries } from './events.ts';
 export { type LineNote, lineNotesOf } from './line-notes.ts';
+export { readLatestOperations } from './operations.ts';
 export { linkOfRoute, troubleOfRoute } from './routes.ts';
 export { extendSeries, presentPoint, settledAtMs, splitAtGaps } from './series.ts';
 export {

@@ -11,6 +11,7 @@ import type {
   ServiceState,
   ProxyMethods,
   SeriesMethods,
+  StackBackupsMethods,
   StacksMethods,
   SubscribeLogsRequest,
   TrafficMethods,
@@ -58,6 +59,10 @@ export const FORWARDED_METHODS = {
   restoreVolume: 'Backups',
   undoVolumeRestore: 'Backups',
   verifyVolume: 'Backups',
+  backUpStack: 'StackBackups',
+  listStackBackups: 'StackBackups',
+  verifyStack: 'StackBackups',
+  restoreStack: 'StackBackups',
   getProxy: 'Proxy',
   listRoutes: 'Proxy',
   listRevisions: 'Stacks',
@@ -156,6 +161,7 @@ export type Calls = OwnCalls &
       VolumePinsMethods &
       VolumeOperationsMethods &
       BackupsMethods &
+      StackBackupsMethods &
       ProxyMethods &
       StacksMethods,
     keyof typeof FORWARDED_METHODS

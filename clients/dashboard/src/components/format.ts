@@ -54,6 +54,15 @@ export function formatTime(atMs: number): string {
   return Number.isNaN(date.getTime()) ? UNKNOWN : (isToday ? TIME : DATE_AND_TIME).format(date);
 }
 
+/** Such as `3 hours ago`. */
+export function formatAge(atMs: number): string {
+  const minutes = Math.max(0, Math.floor((Date.now() - atMs) / 60_000));
+  const hours = Math.floor(minutes / 60);
+  if (hours >= 48) return `${countOf(Math.floor(hours / 24), 'day')} ago`;
+  if (hours >= 2) return `${hours} hours ago`;
+  return minutes === 0 ? 'less than a minute ago' : `${countOf(minutes, 'minute')} ago`;
+}
+
 export function formatPorts(ports: readonly PortConfig[]): string {
   return ports
     .map(({ publishedPort, targetPort, protocol = 'tcp', publishMode, hostAddress, hostInterface }) => {

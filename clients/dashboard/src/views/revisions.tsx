@@ -59,7 +59,7 @@ interface FactsProps {
 }
 
 function Revision({ revision, note, isNewest }: FactsProps & { readonly isNewest: boolean }): VNode {
-  const { stack, number, state, error } = revision;
+  const { stack, number, state, error, backupId, restoredData } = revision;
   const hasSucceeded = state === 'succeeded';
   const changes = useCall('getRevisionChanges', { stack, number, asRollback: false }, state);
   const rollBack = async (): Promise<void> => {
@@ -94,6 +94,17 @@ function Revision({ revision, note, isNewest }: FactsProps & { readonly isNewest
         )}
       </div>
       <Origin revision={revision} />
+      {backupId !== undefined && (
+        <p>
+          Backup <code>{backupId}</code> was taken before it.
+        </p>
+      )}
+      {restoredData?.backupId === '' && <p>It brought back the data that a restore had replaced.</p>}
+      {restoredData?.backupId && (
+        <p>
+          It restored the data of backup <code>{restoredData.backupId}</code>.
+        </p>
+      )}
       {error !== '' && <Notice tone="bad">{error}</Notice>}
       {state !== 'applying' && (
         <Loaded from={changes}>

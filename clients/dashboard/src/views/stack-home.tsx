@@ -12,7 +12,7 @@ import { countsOf } from '../session/cluster.ts';
 import { useCall, useLoad } from '../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../session/polling.ts';
 import { Origin, RevisionFacts, useRevisions } from './revisions.tsx';
-import { ClusterVolumes, LocalVolumes, SLOW_LISTING_PERIOD_MS } from './volume/volumes.tsx';
+import { ClusterVolumes, LocalVolumes, SLOW_LISTING_PERIOD_MS, volumesOfStack } from './volume/volumes.tsx';
 
 interface Props {
   readonly name: string;
@@ -69,13 +69,11 @@ function CurrentRevision({ revisions }: { readonly revisions: readonly StackRevi
   );
 }
 
-/** Its own volumes, and external ones that its services mount. */
 function StackVolumes({ name, services }: Props): VNode {
   // A volume is created when its first task starts.
   const moment = `${useTick(SLOW_LISTING_PERIOD_MS)} ${services.filter((one) => countsOf(one).running > 0).length}`;
   const local = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, moment);
   const provisioned = useLoad(listClusterVolumes, '', moment);
-  const names = new Set(services.map((service) => service.name));
   const shared = provisioned.value?.filter(({ spec }) => spec.annotations.labels[STACK_LABEL] === name) ?? [];
   return (
     <Section title="Volumes">
@@ -83,7 +81,7 @@ function StackVolumes({ name, services }: Props): VNode {
       <Loaded from={local}>
         {({ volumes }) => (
           <LocalVolumes
-            volumes={volumes.filter((one) => one.stack === name || one.services.some((user) => names.has(user)))}
+            volumes={volumesOfStack(volumes, name, services)}
             empty={<p class="muted">This stack has no local volumes.</p>}
           />
         )}

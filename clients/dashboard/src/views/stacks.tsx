@@ -8,6 +8,7 @@ import { Badge, Problems } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
 import { cluster, countsOf, hasRole, problemsAbout } from '../session/cluster.ts';
 import { Revisions } from './revisions.tsx';
+import { StackBackups } from './stack-backups/stack-backups.tsx';
 import { StackHome } from './stack-home.tsx';
 
 export function Stacks(): VNode {
@@ -62,9 +63,12 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
         tabs={[
           [path, 'Home'],
           [`${path}/revisions`, 'Revisions'],
+          [`${path}/backups`, 'Backups'],
         ]}
       />
-      {tab === 'revisions' ? <Revisions stack={name} /> : <StackHome name={name} services={services} />}
+      {tab === 'revisions' && <Revisions stack={name} />}
+      {tab === 'backups' && <StackBackups stack={name} services={services} />}
+      {tab !== 'revisions' && tab !== 'backups' && <StackHome name={name} services={services} />}
     </Page>
   );
 }

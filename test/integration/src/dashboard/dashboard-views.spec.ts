@@ -165,6 +165,9 @@ describe("the dashboard's views, through its route", () => {
     await link('Revision 5').waitFor();
     await see('automatic rollback to revision 3');
     await see('never', row('shop_rows'));
+    await link('Backups').click();
+    await see('swarmctl cluster update --backup-repository');
+    await link('Home').click();
     await link('shop_web').click();
     await page.getByRole('heading', { name: 'shop_web' }).waitFor();
     await link('https://shop.test').waitFor();
@@ -244,6 +247,39 @@ describe("the dashboard's views, through its route", () => {
     },
   );
 
+  it('backs the stack up, verifies and restores it, and undoes that', needsPrograms({ rclone: RCLONE }), async () => {
+    const dialog = page.getByRole('dialog');
+    await visit('/stacks/shop/backups');
+    await see('No backups yet');
+    await act('Back up');
+    await see(/Backup of stack shop\s*succeeded/, operation());
+    const id = await row('rows').locator('code').innerText();
+    await act('Verify');
+    await see(/^verified$/, row(id));
+    await inDb('echo third > /data/rows');
+    await button('Restore', row(id)).click();
+    await see(/replaces the data of shop_rows with the backup from .* ago/, dialog);
+    await look('stack-restore');
+    await dialog.getByLabel('Keep the running revision').check();
+    await see('with that data and the running revision', dialog);
+    await confirm('Restore');
+    await page.reload();
+    await see(/Restore of stack shop\s*succeeded/, operation());
+    expectIntact('rows', await inDb('cat /data/rows'), 'second\n');
+    await look('stack-backups');
+    await button('Undo restore').click();
+    await see('with the former data', dialog);
+    await confirm('Undo restore');
+    await see(/Undo of the restore of stack shop\s*succeeded/, operation());
+    expectIntact('rows', await inDb('cat /data/rows'), 'third\n');
+    await link('Revisions').click();
+    await see(`It restored the data of backup ${id}`, revision(6));
+    await see('the data that a restore had replaced', revision(7));
+    await visit('/volumes/shop_rows');
+    await see('of stack shop', operation());
+    await see(`part of backup ${id} of stack shop`);
+  });
+
   it('gives a viewer no buttons, no users and no environment values', async () => {
     const swarmctl = (...args) =>
       fixture.cluster.client.exec([`${fixture.cluster.swarmctlRelease}/bin/swarmctl`, ...args], {
@@ -260,6 +296,7 @@ describe("the dashboard's views, through its route", () => {
       '/volumes/shop_rows': RCLONE === undefined ? 'stale' : 'Taken',
       '/routes': 'shop.test',
       '/stacks/shop': 'shop_rows',
+      '/stacks/shop/backups': RCLONE === undefined ? 'no backup repository' : 'Taken',
       '/secrets': 'shop_key',
       '/users': 'needs the admin role',
       '/stacks/shop/revisions': 'Only values that you cannot see differ',
@@ -280,6 +317,18 @@ describe("the dashboard's views, through its route", () => {
       listUsers: {},
       getRevisionFile: { stack: 'shop', number: 1 },
       rollBackStack: { stack: 'shop', toNumber: 2 },
+      backUpStack: { stack: 'shop', allowEmpty: false, deployToken: '' },
+      verifyStack: { stack: 'shop', backup: '' },
+      restoreStack: {
+        stack: 'shop',
+        backup: '',
+        source: '',
+        skipped: [],
+        dataOnly: false,
+        undo: false,
+        allowIncomplete: false,
+        validateOnly: true,
+      },
       verifyVolume: { name: 'shop_rows', snapshot: '' },
       undoVolumeRestore: { name: 'shop_rows' },
       removeVolumeCopy: { name: 'shop_rows', node: 'w1', force: false },
@@ -294,7 +343,7 @@ describe("the dashboard's views, through its route", () => {
   it("charts an application's traffic, and lists a failed request as text", async () => {
     await root('service', 'scale', '--detach', 'shop_web=0');
     await link('Overview').click();
-    await link('Revision 5', row('shop.test')).waitFor();
+    await link(`Revision ${RCLONE === undefined ? 5 : 7}`, row('shop.test')).waitFor();
     await see(/\d\/s/, row('shop.test'));
     await see(/Disk \d+%/, page.getByRole('article', { name: 'w1' }));
     await look('overview-applications');

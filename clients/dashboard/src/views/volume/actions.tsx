@@ -1,7 +1,7 @@
 import type { BackupMethod, LocalVolume, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
-import { byName, formatTime } from '../../components/format.ts';
+import { byName, formatAge, formatTime } from '../../components/format.ts';
 import { Notice } from '../../components/layout.tsx';
 import { cluster } from '../../session/cluster.ts';
 import { call } from '../../session/socket.ts';
@@ -68,10 +68,7 @@ export function RestoreAction({ volume, snapshot, onStarted }: RestoreProps): VN
     );
   return (
     <Action label="Restore" title={`Restore ${name}?`} tone="danger" run={restore}>
-      <Notice tone="warn">
-        This replaces the data of {name} with the backup from {formatTime(snapshot.takenAtMs)}. What was written since
-        then will no longer be in the volume.
-      </Notice>
+      <Replacement volumes={[name]} source="the backup" atMs={snapshot.takenAtMs} />
       {volume && <Restarts volume={volume} data="the restored data" />}
       {volume !== undefined && <p>The present data is kept on its node, as another volume.</p>}
       <NodeChoice fallback="Its own node, or another if that is unavailable" />
@@ -79,10 +76,15 @@ export function RestoreAction({ volume, snapshot, onStarted }: RestoreProps): VN
   );
 }
 
-export function VerifyAction({ volume: { name }, snapshot, onStarted }: Props & Pick<RestoreProps, 'snapshot'>): VNode {
-  const verify = (): Promise<void> => call('verifyVolume', { name, snapshot: snapshot.id }).then(onStarted);
+interface VerifyProps {
+  readonly takenAtMs: number;
+  readonly verify: () => Promise<void>;
+}
+
+/** For the backup of a volume or of a stack. */
+export function VerifyAction({ takenAtMs, verify }: VerifyProps): VNode {
   return (
-    <Action label="Verify" title={`Verify the backup from ${formatTime(snapshot.takenAtMs)}?`} run={verify}>
+    <Action label="Verify" title={`Verify the backup from ${formatTime(takenAtMs)}?`} run={verify}>
       <p>
         The backup is restored into scratch volumes. An isolated copy of the service must then pass its health check,
         and the check command of the volume's x-backup. The result says how much that proved.
@@ -111,6 +113,23 @@ export function UndoAction({ volume, onStarted }: Props): VNode | null {
         returns to it.
       </p>
     </Action>
+  );
+}
+
+interface ReplacementProps {
+  readonly volumes: readonly string[];
+  readonly source: string;
+  readonly atMs: number;
+}
+
+/** What a restore costs. */
+export function Replacement({ volumes, source, atMs }: ReplacementProps): VNode {
+  return (
+    <Notice tone="warn">
+      This replaces the data of {volumes.join(', ')} with {source}
+      {atMs > 0 && ` from ${formatTime(atMs)} (${formatAge(atMs)})`}. What was written since then will no longer be in
+      the {volumes.length === 1 ? 'volume' : 'volumes'}.
+    </Notice>
   );
 }
 

@@ -7,12 +7,20 @@ import { Badge } from '../../components/status.tsx';
 import { cluster, hasRole } from '../../session/cluster.ts';
 import { call, type CallError, openCall } from '../../session/socket.ts';
 
+export const PROGRESS_PERIOD_MS = 1_000;
+
 const TITLES = { move: 'Move', backup: 'Backup', restore: 'Restore', verification: 'Verification' } as const;
 const TONES = { running: 'busy', succeeded: 'good', failed: 'bad', cancelled: 'idle' } as const;
 
 /** What users call the operation. */
 export function nounOf({ kind, verifies }: VolumeOperation): keyof typeof TITLES {
   return verifies === true ? 'verification' : kind;
+}
+
+/** What follows that noun. `shown` is the volume whose page this is, which needs no mention. */
+export function subjectOf({ stack, volumes }: VolumeOperation, shown?: string): string {
+  if (stack !== undefined) return ` of stack ${stack.name}`;
+  return volumes.every((name) => name === shown) ? '' : ` of ${volumes.join(', ')}`;
 }
 
 /** The running operation, or else the latest. Undefined if the volume has had none. */
@@ -33,22 +41,24 @@ export function Operation({
   name,
   progress,
 }: {
-  readonly name: string;
+  /** The volume whose page this is. */
+  readonly name?: string;
   readonly progress: WatchVolumeOperationResponse;
 }): VNode {
   const { operation, doneBytes, totalBytes, awaitedNode, awaited = '' } = progress;
-  const { state, phase, volumes, targetNodeId, error, notes, cancelRequested, unhealthy } = operation;
+  const { state, phase, volumes, stack, targetNodeId, error, notes, cancelRequested, unhealthy } = operation;
   const kind = nounOf(operation);
   const title = kind === 'restore' && 'copies' in operation.parameters ? 'Undo of the restore' : TITLES[kind];
   const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
   const isRunning = state === 'running';
-  const place = targetNodeId === '' ? '' : ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}`;
+  const hasPlace = targetNodeId !== '' && stack === undefined;
+  const place = hasPlace ? ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}` : '';
   const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
   return (
     <section class="card rollout" aria-label="Latest operation">
       <div>
         <div class="title">
-          <strong>{`${title}${volumes.length > 1 ? ` of ${volumes.join(', ')}` : ''}${place}`}</strong>
+          <strong>{`${title}${subjectOf(operation, name)}${place}`}</strong>
           {state === 'succeeded' && unhealthy !== undefined ? (
             <Badge tone="bad">done, but not healthy</Badge>
           ) : (
@@ -77,11 +87,13 @@ export function Operation({
       {isRunning && !cancelRequested && hasRole('operator') && (
         <Action
           label="Stop"
-          title={`Stop the ${kind}?`}
+          title={`Stop the ${kind}${subjectOf(operation, name)}?`}
           tone="danger"
-          run={() => call('cancelVolumeOperation', { name })}
+          run={() => call('cancelVolumeOperation', { name: name ?? volumes[0] ?? '' })}
         >
-          <p>The volume stays as it was before the {kind}.</p>
+          <p>
+            The {stack === undefined ? 'volume' : 'stack'} stays as it was before the {kind}.
+          </p>
         </Action>
       )}
     </section>

@@ -2,16 +2,18 @@ import type { LocalVolume } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { describeSchedule, formatBytes, formatTime } from '../../components/format.ts';
-import { Empty, Facts, Loaded, Notice, Page, Section, Warnings } from '../../components/layout.tsx';
+import { Empty, Facts, Loaded, Notice, Page, Warnings } from '../../components/layout.tsx';
 import { StackLink } from '../../components/service-links.tsx';
-import { Badge, Problems } from '../../components/status.tsx';
+import { Problems } from '../../components/status.tsx';
 import { idOf, Table } from '../../components/table.tsx';
 import { hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall, useLoad } from '../../session/hooks.ts';
 import { useTick } from '../../session/polling.ts';
+import { call } from '../../session/socket.ts';
 import { BackUpAction, MoveAction, RestoreAction, type Started, UndoAction, VerifyAction } from './actions.tsx';
+import { BackupId, BackupList } from './backup-list.tsx';
 import { Copies } from './copies.tsx';
-import { nounOf, Operation, readOperation } from './operation.tsx';
+import { Operation, PROGRESS_PERIOD_MS, readOperation } from './operation.tsx';
 import {
   describeLastBackup,
   describeVerifiedBackup,
@@ -20,10 +22,6 @@ import {
   VolumePlace,
   VolumeUsers,
 } from './volumes.tsx';
-
-const PROGRESS_PERIOD_MS = 1_000;
-/** As restic shows it. */
-const SHORT_ID_LENGTH = 8;
 
 export function VolumePage({ name }: { readonly name: string }): VNode {
   const [started, setStarted] = useState<Started>();
@@ -117,53 +115,48 @@ function Backups({ name, volume, onStarted }: BackupsProps): VNode {
     [backedUpAtMs, state === 'backing-up', verifying, proof?.verifiedAtMs, verificationFailed].join(),
   );
   return (
-    <Section title="Backups">
-      {listing.error !== undefined ? (
-        <Empty title="Backups cannot be listed">{listing.error}</Empty>
-      ) : (
-        <Loaded from={listing}>
-          {({ snapshots, failures: [failure] }) => (
-            <>
-              {failure && (
-                <Notice tone="bad">
-                  The {nounOf(failure)} at {formatTime(failure.endedAtMs)} failed. {failure.error}
-                </Notice>
-              )}
-              <Table
-                rows={snapshots.toReversed()}
-                keyOf={idOf}
-                empty={<Empty title="No backups yet" />}
-                columns={[
-                  ['Taken', ({ takenAtMs }) => <time>{formatTime(takenAtMs)}</time>],
-                  [
-                    'ID',
-                    ({ id, verified }) => (
-                      <>
-                        <code>{id.slice(0, SHORT_ID_LENGTH)}</code>{' '}
-                        {verified === true && <Badge tone="good">verified</Badge>}
-                        {verified === false && <Badge tone="bad">failed verification</Badge>}
-                      </>
-                    ),
-                  ],
-                  ['Method', ({ method }) => method],
-                  ['Files', ({ fileCount }) => fileCount.toLocaleString()],
-                  ['Size', ({ sizeBytes }) => formatBytes(sizeBytes)],
-                  [
-                    '',
-                    (snapshot) =>
-                      onStarted && (
-                        <div class="actions">
-                          {volume && <VerifyAction {...{ volume, snapshot, onStarted }} />}
-                          <RestoreAction {...{ volume, snapshot, onStarted }} />
-                        </div>
-                      ),
-                  ],
-                ]}
-              />
-            </>
-          )}
-        </Loaded>
+    <BackupList listing={listing} name={name}>
+      {({ snapshots }) => (
+        <Table
+          rows={snapshots.toReversed()}
+          keyOf={idOf}
+          empty={<Empty title="No backups yet" />}
+          columns={[
+            ['Taken', ({ takenAtMs }) => <time>{formatTime(takenAtMs)}</time>],
+            [
+              'ID',
+              ({ id, verified, partOf, stack }) => (
+                <>
+                  <BackupId id={id} verified={verified} />
+                  {partOf && (
+                    <p class="muted">
+                      part of backup <code>{partOf.id}</code> of stack {stack}
+                    </p>
+                  )}
+                </>
+              ),
+            ],
+            ['Method', ({ method }) => method],
+            ['Files', ({ fileCount }) => fileCount.toLocaleString()],
+            ['Size', ({ sizeBytes }) => formatBytes(sizeBytes)],
+            [
+              '',
+              (snapshot) =>
+                onStarted && (
+                  <div class="actions">
+                    {volume && (
+                      <VerifyAction
+                        takenAtMs={snapshot.takenAtMs}
+                        verify={() => call('verifyVolume', { name, snapshot: snapshot.id }).then(onStarted)}
+                      />
+                    )}
+                    <RestoreAction {...{ volume, snapshot, onStarted }} />
+                  </div>
+                ),
+            ],
+          ]}
+        />
       )}
-    </Section>
+    </BackupList>
   );
 }

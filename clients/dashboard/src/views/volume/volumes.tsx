@@ -1,4 +1,5 @@
 import type { LocalVolume, LocalVolumeState, Volume } from '@skep/contracts';
+import type { ServiceSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useFilter } from '../../components/filter.tsx';
@@ -59,6 +60,16 @@ export function Volumes(): VNode {
       )}
     </Page>
   );
+}
+
+/** A stack's own volumes, and external ones that its services mount. */
+export function volumesOfStack(
+  volumes: readonly LocalVolume[],
+  stack: string,
+  services: readonly ServiceSummary[],
+): readonly LocalVolume[] {
+  const names = new Set(services.map(({ name }) => name));
+  return volumes.filter((one) => one.stack === stack || one.services.some((user) => names.has(user)));
 }
 
 export function LocalVolumes({
