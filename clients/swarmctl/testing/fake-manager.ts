@@ -17,6 +17,7 @@ import type {
   ServiceSpec,
   SubscribeLogsRequest,
   SubscribeLogsResponse,
+  StackBackupsMethods,
   StacksMethods,
   UsageMethods,
   Task,
@@ -102,6 +103,7 @@ export class FakeManager {
   volumePins: Partial<RpcHandlers<VolumePinsMethods>> = {};
   volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
   backups: Partial<RpcHandlers<BackupsMethods>> = {};
+  stackBackups: Partial<RpcHandlers<StackBackupsMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
@@ -153,6 +155,7 @@ export class FakeManager {
     manager.server.addService<VolumePinsMethods>('VolumePins', manager.volumePinHandlers(), allow);
     manager.server.addService<VolumeOperationsMethods>('VolumeOperations', manager.operationHandlers(), allow);
     manager.server.addService<BackupsMethods>('Backups', manager.backupHandlers(), allow);
+    manager.server.addService<StackBackupsMethods>('StackBackups', manager.stackBackupHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }
@@ -422,6 +425,16 @@ export class FakeManager {
       undoVolumeRestore: (...call) => this.backups.undoVolumeRestore?.(...call) ?? unused(),
       verifyVolume: (...call) => this.backups.verifyVolume?.(...call) ?? unused(),
       fetchBackupFiles: (...call) => this.backups.fetchBackupFiles?.(...call) ?? unused(),
+    };
+  }
+
+  private stackBackupHandlers(): RpcHandlers<StackBackupsMethods> {
+    const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
+    return {
+      backUpStack: (...call) => this.stackBackups.backUpStack?.(...call) ?? unused(),
+      listStackBackups: (...call) => this.stackBackups.listStackBackups?.(...call) ?? unused(),
+      verifyStack: (...call) => this.stackBackups.verifyStack?.(...call) ?? unused(),
+      restoreStack: (...call) => this.stackBackups.restoreStack?.(...call) ?? unused(),
     };
   }
 

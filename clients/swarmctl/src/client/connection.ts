@@ -18,6 +18,7 @@ import type {
   ProblemsMethods,
   ProxyMethods,
   RecoveryMethods,
+  StackBackupsMethods,
   StacksMethods,
   StaleRead,
   TrafficMethods,
@@ -58,6 +59,7 @@ export interface Connection {
   readonly volumePins: RpcClient<VolumePinsMethods>;
   readonly volumeOperations: RpcClient<VolumeOperationsMethods>;
   readonly backups: RpcClient<BackupsMethods>;
+  readonly stackBackups: RpcClient<StackBackupsMethods>;
   readonly proxy: RpcClient<ProxyMethods>;
   readonly problems: RpcClient<ProblemsMethods>;
   readonly notifications: RpcClient<NotificationsMethods>;
@@ -193,6 +195,7 @@ async function withChannel<T>(
       stacks: cluster.client<StacksMethods>('Stacks'),
       volumeOperations: cluster.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: cluster.client<BackupsMethods>('Backups'),
+      stackBackups: cluster.client<StackBackupsMethods>('StackBackups'),
       problems: cluster.client<ProblemsMethods>('Problems'),
       notifications: cluster.client<NotificationsMethods>('Notifications'),
       proxy: cluster.client<ProxyMethods>('Proxy'),

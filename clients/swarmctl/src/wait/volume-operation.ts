@@ -65,8 +65,7 @@ export function awaitOperation(
     }
     throw new CliError(
       signal.aborted ? 'not-converged' : 'unreachable',
-      `${signal.aborted ? 'Stopped waiting.' : 'The manager does not answer.'} ${subjectOf(started)} continues. ` +
-        `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`,
+      `${signal.aborted ? 'Stopped waiting.' : 'The manager does not answer.'} ${describeOngoing(started)}`,
     );
   });
 }
@@ -80,7 +79,17 @@ export async function latestOperation({ volumeOperations }: Connection, name: st
   throw new CliError('unreachable', 'The manager closed the connection without an answer. Try again.');
 }
 
-function subjectOf(operation: VolumeOperation): string {
-  const { volumes } = operation;
+/** For an operation that the command does not follow to its end. */
+export function describeOngoing(operation: VolumeOperation): string {
+  const [name = ''] = operation.volumes;
+  return (
+    `${subjectOf(operation)} continues. ` +
+    `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`
+  );
+}
+
+export function subjectOf(operation: VolumeOperation): string {
+  const { volumes, stack } = operation;
+  if (stack !== undefined) return `The ${nounOf(operation)} of stack "${stack.name}"`;
   return `The ${nounOf(operation)} of volume${volumes.length === 1 ? '' : 's'} "${volumes.join('", "')}"`;
 }

@@ -19,15 +19,17 @@ import { printComposeFile } from './stack-config.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
 /** Without --format, each is shown only if a revision has something for it. */
-const ORIGIN_COLUMNS = Object.entries({
+const OPTIONAL_COLUMNS = Object.entries({
   COMMIT: ({ origin }: StackRevision) => describeCommit(origin),
   MESSAGE: ({ origin }: StackRevision) => origin?.message ?? '',
+  BACKUP: ({ backupId }: StackRevision) => backupId ?? '',
 });
 const ORIGIN_LENGTH_MAX = 40;
 const CHANGE_LENGTH_MAX = 100;
 
 const HELP = `
 COMMIT is the project's Git commit, with "-dirty" if the working tree had changes.
+BACKUP is the one that "stack deploy --backup" took before the revision's first change.
 CHANGE names the services and the keys that differ from the revision before. It is "not known" if that one is no longer
 kept. The newest 10 revisions are kept, and the newest one that succeeded. The history ends when the stack is removed.
 
@@ -69,7 +71,7 @@ export function addStackHistory(parent: Command, terminal: Terminal): void {
       }
       const isTable = flags.quiet !== true && flags.format !== 'json';
       const changes = isTable ? await Promise.all(revisions.map((revision) => readChanges(stacks, revision))) : [];
-      const columns = ORIGIN_COLUMNS.filter(([, textOf]) => flags.format !== undefined || revisions.some(textOf));
+      const columns = OPTIONAL_COLUMNS.filter(([, textOf]) => flags.format !== undefined || revisions.some(textOf));
       const header = ['REVISION', 'CREATED', 'USER', 'STATUS', ...columns.map(([name]) => name), 'CHANGE'];
       const cut = (text: string, lengthMax: number): string => (flags.trunc ? truncate(text, lengthMax) : text);
       const rows = revisions.map((revision, index) => {
@@ -109,11 +111,12 @@ async function readChanges(stacks: Connection['stacks'], revision: StackRevision
 }
 
 function describeChange(revision: StackRevision, changes: string | undefined): string {
-  const { cause, restoredNumber, error, state } = revision;
+  const { cause, restoredNumber, restoredData, error, state } = revision;
+  const data = restoredData?.backupId ? `of backup ${restoredData.backupId}` : 'that a restore had replaced';
   const unknown = state === 'applying' ? '' : 'not known';
   const parts = {
     deploy: [changes === '' ? 'no service changed' : (changes ?? unknown)],
-    rollback: [`rollback to ${restoredNumber ?? ''}`, changes],
+    rollback: [`rollback to ${restoredNumber ?? ''}${restoredData ? ` with the data ${data}` : ''}`, changes],
     found: restoredNumber ? [`${restoredNumber} converged later`] : ['changed outside a deploy', changes],
   }[cause];
   return [...parts, error].filter(Boolean).join('; ');

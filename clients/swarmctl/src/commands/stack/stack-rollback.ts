@@ -2,10 +2,12 @@ import { present } from '@skep/compose/values';
 import type { StackRevision } from '@skep/contracts';
 import { authorOf, describeCommit } from '@skep/objects';
 import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { refuseEmptyValues } from '../../cli/empty-values.ts';
 import { repeat } from '../../cli/repeat.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { withConnection } from '../../client/connection.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
@@ -15,6 +17,7 @@ import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { parseRevisionNumber } from './stack-history.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 import { readOrigin } from './stack-origin.ts';
+import { type DataFlags, dataOptions, restoreStack } from './stack-restore.ts';
 import { printUrls } from './stack-urls.ts';
 
 const POLL_PERIOD_MS = 200;
@@ -27,9 +30,18 @@ added since. ${DATA_NOTE}
 Backup policies stay as they are.
 By default it returns to the newest earlier revision that succeeded and was not rolled back itself.
 
+--with-data also restores the backup that "stack deploy --backup" took of that revision, as "stack restore" does.
+By default it returns to the last revision that succeeded before the newest deploy.
+
 Examples:
   swarmctl stack rollback
-  swarmctl stack rollback --to 3 shop`;
+  swarmctl stack rollback --to 3 shop
+  swarmctl stack rollback --with-data shop`;
+
+interface RollbackFlags extends DataFlags, ProgressFlags {
+  readonly to?: string;
+  readonly withData?: boolean;
+}
 
 /** `swarmctl stack rollback` */
 export function addStackRollback(parent: Command, terminal: Terminal): void {
@@ -37,14 +49,23 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     .command('rollback')
     .description('Return a stack to an earlier revision and wait for it to converge')
     .argument('[stack]', STACK_ARGUMENT)
-    .option('--to <number>', 'The revision to restore, from "stack history"');
+    .option('--to <number>', 'The revision to restore, from "stack history"')
+    .option('--with-data', 'Also restore the data, from the backup that was taken before the release');
+  const needingData = dataOptions();
+  for (const option of needingData) command.addOption(option);
   addProgressFlags(command);
   addHostFlag(command).addHelpText('after', HELP);
-  command.action(async (given: string | undefined, flags: ProgressFlags & { readonly to?: string }) => {
+  command.action(async (given: string | undefined, flags: RollbackFlags) => {
+    refuseEmptyValues(command);
+    const stray = needingData.find((option) => command.getOptionValue(option.attributeName()) !== undefined);
+    if (stray !== undefined && flags.withData !== true)
+      throw new CliError('usage', `--${stray.name()} only applies to --with-data. Add that, or leave it out.`);
     const waiting = readProgressFlags(flags);
     const toNumber = present('toNumber', parseRevisionNumber('to', flags.to));
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
+      if (flags.withData === true)
+        return restoreStack(connection, { stack, choice: { beforeRelease: toNumber }, flags, waiting }, terminal);
       const origin = present('origin', await readOrigin({ address: connection.address }, terminal));
       const onBusy = busyNotice(terminal);
       const request = { stack, timeoutMs: waiting.stallMs, ...toNumber, ...origin };
@@ -56,6 +77,8 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
       const { number, restoredNumber = '' } = revision;
       printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${number}.`);
       printLine(terminal.out, DATA_NOTE);
+      const backupId = await findUndoneBackup(connection, revision);
+      if (backupId !== undefined) printLine(terminal.out, adviseOnData(backupId, `--to ${restoredNumber} ${stack}`));
       warn(terminal, ...(warnings?.items ?? []));
       await waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
         if (error instanceof NotConverged && error.verdict === 'failed') {
@@ -68,6 +91,21 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
       return printUrls(connection, stack, waiting, terminal);
     });
   });
+}
+
+/** The backup that was taken before the first release that the rollback undoes. A failed read only costs a hint. */
+async function findUndoneBackup({ stacks }: Connection, rollback: StackRevision): Promise<string | undefined> {
+  const { stack, restoredNumber = Infinity } = rollback;
+  const listed = await stacks.listRevisions({ stack }, READ).catch(() => undefined);
+  return listed?.revisions.findLast(({ cause, number }) => cause === 'deploy' && number > restoredNumber)?.backupId;
+}
+
+/** `target` is the end of the command line. */
+export function adviseOnData(backupId: string, target: string): string {
+  return (
+    `Backup ${backupId} has the data from before the release. ` +
+    `To go back with it, run "swarmctl stack rollback --with-data ${target}".`
+  );
 }
 
 /** The revision that a rollback restores, with its commit. */

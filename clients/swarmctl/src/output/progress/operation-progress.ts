@@ -5,7 +5,13 @@ import { ProgressLine } from './progress-line.ts';
 
 const BAR_WIDTH = 30;
 
-/** Shows an operation on a volume: a line for each phase, which on a terminal has a bar that changes in place. */
+/** The phases whose names would not tell a user what happens. */
+const PHASE_TEXTS: Readonly<Record<string, string>> = {
+  releasing: 'switching to the revision',
+  withdrawing: 'reverting',
+};
+
+/** Shows an operation on volumes: a line for each phase, which on a terminal has a bar that changes in place. */
 export class OperationDisplay {
   readonly #sink: TextSink;
   readonly #line: ProgressLine;
@@ -16,9 +22,9 @@ export class OperationDisplay {
   }
 
   show({ operation, doneBytes, totalBytes, awaitedNode, awaited = '' }: WatchVolumeOperationResponse): void {
-    const { phase, volumes } = operation;
+    const { phase, volumes, stack } = operation;
     const share = totalBytes === 0 ? undefined : Math.min(1, doneBytes / totalBytes);
-    const parts = [`${volumes.join(', ')}: ${phase.replaceAll('-', ' ')}`];
+    const parts = [`${stack?.name ?? volumes.join(', ')}: ${PHASE_TEXTS[phase] ?? phase.replaceAll('-', ' ')}`];
     const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
     if (wait !== '') parts.push(`(waiting for ${wait})`);
     else if (share !== undefined) {
