@@ -10,7 +10,7 @@ import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
 import { nameOf } from './members.ts';
 import { prepareSuccessors, prune, reportRetired, withPruneWarnings } from './prune.ts';
-import { checkStack, type StackRequest } from './stack-check.ts';
+import { type CheckedStack, checkStack, type StackRequest } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
 
 export type { StackRequest };
@@ -21,6 +21,8 @@ export interface DeployOptions {
   readonly onStandingWarning?: (message: string) => void;
   /** Waits for the verdict on `release`, or for each service if nothing was changed. Throws unless it succeeds. */
   readonly wait?: (applied: readonly AppliedService[], release: StackRevision | undefined) => Promise<void>;
+  /** Runs under the lease right before the first change, if there is one. If it throws, no revision remains. */
+  readonly beforeChange?: () => Promise<void>;
   readonly revision: RevisionOptions;
 }
 
@@ -85,10 +87,14 @@ export async function deployStack(control: Control, request: StackRequest, optio
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });
     }
     for (const message of checked.dryRun.volumeWarnings?.items ?? []) onStep({ kind: 'warning', message });
+    if (options.beforeChange !== undefined && changesAnything(checked)) {
+      await options.beforeChange();
+      lease.mustHold();
+    }
     ending = 'failed';
     const retiring = await prune(control, checked, onStep);
-    // Sending files, or pulling images before a removal, can take minutes.
-    const isFresh = request.prepare === undefined && checked.pruned.length === 0;
+    // Sending files, a backup, or pulling images before a removal, can take minutes.
+    const isFresh = (request.prepare ?? options.beforeChange) === undefined && checked.pruned.length === 0;
     const inventory = isFresh ? checked.inventory : await readInventory(control);
     const applied = await applyDesiredState(control, checked.desired, { onStep, inventory, dryRun: checked.dryRun });
     // Under the lease, which the verdict ends, because the next deploy may choose one of these versions again.
@@ -114,6 +120,12 @@ export async function deployStack(control: Control, request: StackRequest, optio
     await lease.end(ending === 'failed' && failedWith(error, 'not-found') ? 'superseded' : ending, firstLineOf(error));
     throw error;
   }
+}
+
+function changesAnything({ pruned, dryRun }: CheckedStack): boolean {
+  const { services, networks, secrets, configs, volumes } = dryRun;
+  const objects = [pruned, networks, secrets, configs, volumes];
+  return services.some(({ deed }) => deed !== 'affect') || objects.some(({ length }) => length > 0);
 }
 
 /** A deploy that changes nothing leaves no revision, so the options for one have no effect. */

@@ -15,6 +15,7 @@ import { NotConverged } from '../../wait/not-converged.ts';
 import { lastingFailure, waitForRelease } from '../../wait/release.ts';
 import { type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
+import { backUpBeforeRelease } from './release-backup.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
 import {
   addComposeFlags,
@@ -26,7 +27,7 @@ import {
 } from './stack-input.ts';
 import { readOrigin } from './stack-origin.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
-import { busyNotice, DATA_NOTE, describeTarget } from './stack-rollback.ts';
+import { adviseOnData, busyNotice, DATA_NOTE, describeTarget } from './stack-rollback.ts';
 import { printUrls } from './stack-urls.ts';
 
 const EXAMPLES = `
@@ -36,17 +37,19 @@ Redeploying changes only what differs. A service without deploy.replicas keeps i
 A secret or config whose content has changed gets a new version, and its services are updated.
 From another machine, mounted files of the project are sent, and its writable folders become pinned volumes.
 A deploy that changes something is a revision in "stack history". It waits for another deploy of the stack to end.
+--backup is awaited even with --detach. A deploy that changes nothing takes none. See "stack rollback --with-data".
 Warnings that an earlier revision had are only counted. "stack plan" lists them.
 A deploy that succeeds ends with the stack's URLs and published ports, unless you give --quiet or --detach.
 
 Examples:
   swarmctl stack deploy --build --rollback-on-failure
+  swarmctl stack deploy --build --backup
   swarmctl stack deploy -c compose.yml -c production.yml --build shop
   TAG=1.8 swarmctl stack deploy -c compose.yml --prune --with-registry-auth shop`;
 
 type DeployFlags = ComposeFlags &
   RequestFlags &
-  ProgressFlags & { readonly rollbackOnFailure?: boolean; readonly message?: string };
+  ProgressFlags & { readonly backup?: boolean; readonly rollbackOnFailure?: boolean; readonly message?: string };
 
 interface Deploy {
   readonly input: StackInput;
@@ -61,6 +64,8 @@ interface Outcome {
   readonly fallbackNumber?: number;
   /** In place of those, if the deploy has left no revision: an earlier one whose errors continue. */
   readonly failed?: StackRevision;
+  /** Set if the deploy has taken a backup. */
+  readonly backupId?: string;
 }
 
 /** `swarmctl stack deploy` */
@@ -71,6 +76,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .description('Deploy or update a stack from Compose files and wait for it to converge')
     .argument('[stack]', STACK_ARGUMENT);
   addMountFlags(addComposeFlags(command))
+    .option('--backup', "Back up the stack's volumes before the first change, and stop if that fails")
     .option('--build', 'Build the images of services that have "build" in the cluster')
     .option('-m, --message <text>', 'Note to record with the revision, beside the Git commit')
     .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
@@ -111,6 +117,11 @@ async function deploy(
   const outcome: Outcome = {};
   const wait: DeployOptions['wait'] = (applied, release) =>
     waitForApplied(connection, applied, waiting, terminal, release);
+  const token = randomUUID();
+  const backUp = async (): Promise<void> => {
+    const release = { stack: input.stack, deployToken: token, quiet: waiting.quiet };
+    Object.assign(outcome, { backupId: await backUpBeforeRelease(connection, release, terminal) });
+  };
   await deployStack(connection.control, request, {
     onStep: (step) => {
       printStep(terminal)(step);
@@ -118,9 +129,10 @@ async function deploy(
     },
     onStandingWarning: (message) => warnings.warn(message, message),
     ...(waiting.detach ? {} : { wait }),
+    ...(flags.backup === true && { beforeChange: backUp }),
     revision: {
       stacks: connection.stacks,
-      token: randomUUID(),
+      token,
       file: request.file,
       variables: input.variables,
       origin,
@@ -164,7 +176,7 @@ async function readKnownWarnings({ stacks }: Connection, stack: string): Promise
 /** Follows the rollback of a failed deploy. Returns what became of it, or else the command that would go back. */
 async function goBack(
   connection: Connection,
-  { newest, fallbackNumber, message }: Outcome & { readonly message: string },
+  { newest, fallbackNumber, backupId, message }: Outcome & { readonly message: string },
   waiting: WaitOptions,
   terminal: Terminal,
 ): Promise<string | undefined> {
@@ -176,6 +188,9 @@ async function goBack(
     return [number, number + 1].map((wanted) => revisions.find((one) => one.number === wanted));
   };
   const [own, next] = await readPair();
+  // A deploy that fails before it changes a service leaves no revision, and `own` is then an earlier one.
+  const hasBackup = backupId !== undefined && own?.backupId === backupId;
+  const dataAdvice = hasBackup ? [adviseOnData(backupId, stack)] : [];
   if (next?.cause === 'rollback' && next.user === '') {
     const target = describeTarget(next);
     if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to ${target}.`);
@@ -188,12 +203,29 @@ async function goBack(
     );
     // The rollback adds to the deploy's error what has become of its jobs and migrations.
     const sentences = escapeLine((await readPair())[0]?.error ?? '').split(/(?<=\.) /);
-    return [...sentences.filter((one) => !message.includes(one)), result].join('\n');
+    return [...sentences.filter((one) => !message.includes(one)), result, ...dataAdvice].join('\n');
   }
   const see = `See "swarmctl stack history ${stack}".`;
   if (own === undefined) return undefined;
   if (next !== undefined || (own.state !== 'failed' && own.state !== 'converging')) return see;
-  if (fallbackNumber === undefined) return `The stack stays as deployed. See "swarmctl stack ps ${stack}".`;
-  if (own.watch?.rollbackOnFailure === true) return `If the deploy fails, the cluster rolls it back. ${see}`;
-  return `To go back to revision ${fallbackNumber}, run "swarmctl stack rollback ${stack}".`;
+  if (fallbackNumber === undefined) {
+    const stays = `The stack stays as deployed. See "swarmctl stack ps ${stack}".`;
+    if (!hasBackup) return stays;
+    // There is no revision that --with-data could return to.
+    const restore = `swarmctl stack restore --data-only --backup ${backupId} ${stack}`;
+    return `${stays}\nTo get the former data back, run "${restore}".`;
+  }
+  const codeAdvice =
+    own.watch?.rollbackOnFailure === true
+      ? `If the deploy fails, the cluster rolls it back. ${see}`
+      : await adviseOnCode(connection, stack, fallbackNumber);
+  return [codeAdvice, ...dataAdvice].join('\n');
+}
+
+/** Services whose updates were rolled back by their own settings may have left nothing for a rollback to do. */
+async function adviseOnCode({ stacks }: Connection, stack: string, number: number): Promise<string> {
+  const left = await stacks.getRevisionChanges({ stack, number, asRollback: true }, READ).catch(() => undefined);
+  if (left?.known === true && left.services.length === 0)
+    return `The services of ${stack} are as in revision ${number} again. ${DATA_NOTE}`;
+  return `To go back to revision ${number}, run "swarmctl stack rollback ${stack}".`;
 }
