@@ -20,6 +20,8 @@ export interface RemovalOptions {
   readonly stacks?: Stacks & Pick<RpcClient<StacksMethods>, 'getMaintenance' | 'setMaintenance'>;
   /** Does not wait for tasks, and leaves the networks that they still use. */
   readonly detach?: boolean;
+  /** Stacks that count as found even without any object, as when only their volumes are left. */
+  readonly known?: readonly string[];
   readonly clock: { monotonicMs(): number; sleep(durationMs: number): Promise<void> };
   /** Asks a node's engine. A worker removes a container shortly after its task is gone. */
   readonly hasContainer?: (nodeId: string, containerId: string) => Promise<boolean>;
@@ -46,6 +48,7 @@ export async function removeStacks(control: Control, names: readonly string[], o
     ...services.map(stackOf),
     ...resources.map(({ object }) => stackOf(object)),
     ...inMaintenance,
+    ...(options.known ?? []),
   ]);
   const unknown = [...stacks].filter((stack) => !found.has(stack));
   if (unknown.length > 0) {
