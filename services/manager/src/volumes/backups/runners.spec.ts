@@ -543,7 +543,7 @@ describe('viewers get no output', () => {
   it.each(['backUp', 'verify'])('in the reworded messages of a failure to %s', async (action) => {
     const world = await aBackedUpWorld();
     for (const runner of world.runners) {
-      runner.run = async (run) => {
+      runner.run = async ({ lead: run }) => {
         await run.save({ notes: [`First came ${run.quote('row 1')}.`] });
         throw new OperationFailure(`Then came ${run.quote('row 2')}.`);
       };

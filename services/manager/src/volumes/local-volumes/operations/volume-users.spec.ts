@@ -11,12 +11,13 @@ it.each(['succeeded', 'failed'])(
       const seen = new Set();
       const world = new VolumeWorld({
         kind: 'backup',
-        run: async (run) => {
+        run: async (group) => {
+          const { lead: run } = group;
           await run.save({ stopsUsers: true });
           await awaitStopped(run, 'stop');
           seen.add(container.isRunning);
           if (state === 'failed') throw new OperationFailure('It failed.');
-          await resumeUsers(run);
+          await resumeUsers(group);
         },
       });
       world.source.containers.push(container, { Id: 'idle', volume: 'data', Labels: {}, isRunning: false });
