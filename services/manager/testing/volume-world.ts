@@ -1,6 +1,7 @@
 import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, stackOfSpec, TASK_ID_LABEL } from '@skep/objects';
+import { stackRestoreOf } from '@skep/orchestration';
 import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
 import type { HelperSpec } from '@skep/helper-containers';
 import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
@@ -16,6 +17,7 @@ import {
 } from '../src/volumes/local-volumes/operations/operation-records.ts';
 import type { OperationRunner } from '../src/volumes/local-volumes/operations/operation-group.ts';
 import { OperationRun } from '../src/volumes/local-volumes/operations/operation-run.ts';
+import type { StackReleases } from '../src/volumes/local-volumes/stack-releases.ts';
 import type { VolumeDataContext } from '../src/volumes/local-volumes/volume-data-context.ts';
 import { runScript } from './fake-scripts.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
@@ -112,6 +114,8 @@ export class VolumeWorld {
   onStep = (): void => undefined;
   /** Whether a task comes up on a node with this data in its first volume. */
   worksWith = (_data: string | undefined, _node: string): boolean => true;
+  /** Only the operations of a stack need them. */
+  releases: Partial<StackReleases> = {};
   private readonly runners: readonly OperationRunner[];
   private readonly random = new SimRandom(1);
   private readonly timeline = new TermTimeline({ clock: this.clock });
@@ -199,6 +203,7 @@ export class VolumeWorld {
       timeline,
       logger: silentLogger(),
       progress: new OperationProgress(),
+      releases: this.releases,
     };
     const context = parts as unknown as VolumeDataContext;
     const createRun = (operation: VolumeOperation, signal: AbortSignal): OperationRun => {
@@ -267,7 +272,8 @@ export class VolumeWorld {
     const task = { ...aTask(named), spec: spec.task };
     const names = localVolumesOf(task).map(({ name }) => name);
     const pins = names.flatMap((name) => view.get('pin', name) ?? []);
-    const isHeld = pins.some(({ operation }) => operation?.stopsUsers);
+    const operations = [stackRestoreOf(view, stackOfSpec(spec)), ...pins.map(({ operation }) => operation)];
+    const isHeld = operations.some((operation) => operation?.stopsUsers);
     const live = tasks.find(({ status }) => !isTerminal(status.state));
     const engine = this.engine(live?.nodeId ?? pins[0]?.nodeId ?? this.operation?.targetNodeId ?? '');
     if (!engine.isUp) return;

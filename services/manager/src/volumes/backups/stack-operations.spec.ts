@@ -1,0 +1,260 @@
+import { STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
+import { aCluster, anId, aSecret } from '@skep/objects/testing';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { FakeRestic } from '../../../testing/fake-restic.ts';
+import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
+import { planStackBackup } from '../../api/operator/backups/stack-backup-plan.ts';
+import { planStackRestore, planStackUndo } from '../../api/operator/backups/stack-restore-plan.ts';
+import { planUndo } from '../../api/operator/backups/undo-plan.ts';
+import { OperationFailure } from '../local-volumes/operation-errors.ts';
+import { backupRunner } from './backup-runner.ts';
+import { backupSchedules } from './backup-schedules.ts';
+import { RepositoryTurns } from './repository-turns.ts';
+import { Restic } from './restic/restic.ts';
+import { restoreRunner } from './restore-runner.ts';
+
+const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
+const ADMIN = { role: 'admin', stacks: [] };
+const REVISION = { stack: 'shop', number: 1, content: 'specs' };
+
+afterEach(() => vi.restoreAllMocks());
+
+/** The stack shop has "data" on the source node, and "wal" on the target. `code` stands for its revision. */
+function aWorld({ data, wal } = {}) {
+  const turns = new RepositoryTurns();
+  const world = Object.assign(new VolumeWorld(backupRunner(turns), restoreRunner(turns)), { code: 1 });
+  const { view } = world.store;
+  const repository = new FakeRestic(world);
+  const saves = [];
+  vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
+    const paused = [world.source, world.target].map(({ containers }) => containers.some(({ isPaused }) => isPaused));
+    if (call.purpose === 'back up the volume') saves.push([call.volumes[0].name, ...paused]);
+    return repository.run(this, call);
+  });
+  world.put('cluster', aCluster({ backups: SETTINGS }));
+  world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
+  world.source.volumes.delete('wal');
+  world.target.volumes.set('wal', 'wal 1');
+  for (const [volume, node, given] of [
+    ['data', world.source, data],
+    ['wal', world.target, wal],
+  ]) {
+    world.put('pin', { ...view.get('pin', volume), stack: 'shop', nodeId: node.nodeId, hostname: node.name });
+    const policy = { volume, method: 'pause', retention: toBackupRetention(), dumpCommand: [], restoreCommand: [] };
+    world.addService(volume, [volume], {
+      annotations: { name: volume, labels: { [STACK_LABEL]: 'shop' } },
+      ...(given && { backups: { items: [{ ...policy, ...given }] } }),
+    });
+  }
+  const setCode = (code) => {
+    expect(world.running).toEqual([]);
+    world.code = code;
+    return Promise.resolve(REVISION);
+  };
+  Object.assign(world.releases, {
+    findRunning: () => Promise.resolve({ revision: REVISION }),
+    isHealthy: () => true,
+    viewAt: () => view,
+    restore: () => setCode(1),
+    takeBack: () => setCode(2),
+    awaitVerdict: () => Promise.resolve({ state: 'succeeded' }),
+  });
+  world.changeLeader();
+  let count = 0;
+  const start = (plan) => {
+    const facts = { principal: ADMIN, id: `op${(count += 1)}`, nowMs: world.clock.wallTimeMs() };
+    const { change, result } = plan(facts);
+    world.store.seed(...change.actions);
+    return Object.assign(world, { result: result() });
+  };
+  const backups = () => toStackBackups(toVolumeSnapshots(repository.snapshots));
+  const ofStack = (facts) => ({ ...facts, stack: 'shop', release: { number: 1, backupId: '', user: 'ann' } });
+  const choice = () => ({ backup: backups().at(-1), skipped: [], usable: view.list('node') });
+  return Object.assign(world, {
+    repository,
+    saves,
+    backups,
+    backUp: () => start((facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts)),
+    restore: (more) => start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts))),
+    undo: () => start((facts) => planStackUndo(view, ofStack(facts))),
+    undoOne: () => start((facts) => planUndo(view, { name: 'data' }, facts)),
+    state: () => [world.source.volumes.get('data'), world.target.volumes.get('wal'), world.code],
+    write(version) {
+      world.source.volumes.set('data', `data ${version}`);
+      world.target.volumes.set('wal', `wal ${version}`);
+      world.code = version;
+    },
+  });
+}
+
+/** Version 1 is in a backup, and version 2 in service. */
+async function aReleasedWorld(policies) {
+  const world = aWorld(policies);
+  await world.backUp().settle();
+  world.write(2);
+  return world;
+}
+
+const version = (number) => [`data ${number}`, `wal ${number}`, number];
+
+function expectServing(world, number) {
+  expect(world.state()).toEqual(version(number));
+  expect(world.running.map(({ serviceName }) => serviceName).sort()).toEqual(['data', 'wal']);
+  for (const { volumes, containers } of [world.source, world.target]) {
+    expect([...volumes.keys()].filter((name) => name.includes('staging'))).toEqual([]);
+    expect(containers.filter(({ isPaused }) => isPaused)).toEqual([]);
+  }
+}
+
+describe("a stack's backup", () => {
+  it('reads the changes of both nodes in one pause', async () => {
+    const world = aWorld();
+    await world.backUp().finish();
+    expect(world.saves.slice(2).sort()).toEqual([
+      ['data', true, true],
+      ['wal', true, true],
+    ]);
+    expect(world.backups()).toMatchObject([{ id: world.operation.parameters.backup, revision: 1 }]);
+  });
+
+  it('copies a live volume after the pause', async () => {
+    const world = aWorld({ data: { method: 'live' } });
+    await world.backUp().finish();
+    expect(world.saves).toEqual([
+      ['wal', false, false],
+      ['wal', false, true],
+      ['data', false, false],
+    ]);
+  });
+
+  it('leaves out an excluded volume', async () => {
+    const world = aWorld({ wal: { excluded: true } });
+    await world.backUp().finish();
+    expect(world.backups()[0].parts.map(({ volume }) => volume)).toEqual(['data']);
+  });
+
+  it('counts only if every part has succeeded', async () => {
+    const world = await aReleasedWorld({ wal: {} });
+    world.target.volumes.set('wal', '');
+    await world.backUp().finish();
+    expect(world.pins.map(({ backup }) => backup.error)).toEqual(Array(2).fill(expect.stringContaining('no files')));
+    expect(toVolumeSnapshots(world.repository.snapshots)).toHaveLength(2);
+  });
+
+  it('starts over if the stack is deployed meanwhile', async () => {
+    const world = aWorld();
+    const deployed = { ...REVISION, number: 2, content: 'other specs' };
+    world.releases.findRunning = () => Promise.resolve({ revision: world.saves.length > 0 ? deployed : REVISION });
+    await world.backUp().finish();
+    expect(world.backups().map(({ revision }) => revision)).toEqual([2]);
+  });
+
+  it('survives a change of leader at any step', async () => {
+    const check = (world) => {
+      expect(world.backups().at(-1).id).toBe(world.operation.parameters.backup);
+      expectServing(world, 1);
+    };
+    const start = () => aWorld({ data: { method: 'stop' } }).backUp();
+    expect(await failAtEveryStep(start, (world) => world.changeLeader(), check)).toEqual(['succeeded']);
+  });
+
+  it("follows the stack's schedule, covers a volume without a policy, and expires as a whole", async () => {
+    const stack = { schedule: { cron: '* * * * *', timeZone: '' }, retention: toBackupRetention({ last: 2 }) };
+    const world = aWorld({ data: { stack, schedule: stack.schedule } });
+    for (let minute = 0; minute <= 4; minute += 1) {
+      await world.clock.advance(60_000);
+      world.write(minute);
+      const { changes } = backupSchedules(() => `op${minute}`).compute(world.store.view, '', world.clock.wallTimeMs());
+      for (const { actions } of changes) world.store.seed(...actions);
+      await world.settle();
+    }
+    await world.stop();
+    expect(world.repository.snapshots.map(({ data }) => data).sort()).toEqual(['data 3', 'data 4', 'wal 3', 'wal 4']);
+  });
+});
+
+describe("a stack's restore", () => {
+  const started = async () => (await aReleasedWorld()).restore();
+
+  it('survives a change of leader at any step', async () => {
+    const states = await failAtEveryStep(
+      started,
+      (world) => world.changeLeader(),
+      (world) => expectServing(world, 1),
+    );
+    expect(states).toEqual(['succeeded']);
+  });
+
+  it('swaps all or none if a node is away for minutes, from any step', async () => {
+    const check = (world) => expectServing(world, world.operation.state === 'succeeded' ? 1 : 2);
+    expect(await failAtEveryStep(started, (world) => world.target.stall(200_000), check)).toEqual([
+      'failed',
+      'succeeded',
+    ]);
+  });
+
+  it('puts the other volumes back if a node leaves the cluster during the swap', async () => {
+    const world = await started();
+    world.onStep = () => {
+      if (world.operation.phase !== 'installing' || !world.target.isUp) return;
+      world.target.isUp = false;
+      world.store.seed({ action: 'remove', kind: 'node', id: world.target.nodeId });
+    };
+    await world.settle();
+    await world.stop();
+    expect(world.operation).toMatchObject({ state: 'failed', error: expect.stringContaining('has left the cluster') });
+    expect([world.source.volumes.get('data'), world.code]).toEqual(['data 2', 2]);
+  });
+
+  it('puts the data back if the revision cannot be written', async () => {
+    const world = await started();
+    world.releases.restore = () => Promise.reject(new OperationFailure('A port is taken.'));
+    await world.finish();
+    expect(world.operation.error).toBe('A port is taken. The former data and revision are back.');
+    expectServing(world, 2);
+  });
+
+  it.each([
+    [true, 'failed', 2],
+    [false, 'succeeded', 1],
+  ])('whose revision fails goes back only if the stack was healthy: %s', async (wasHealthy, state, number) => {
+    const world = await started();
+    world.releases.isHealthy = () => wasHealthy;
+    world.releases.awaitVerdict = () =>
+      Promise.resolve({ state: world.code === 1 ? 'failed' : 'succeeded', error: 'It crashed.' });
+    await world.finish();
+    expect(world.operation.state).toBe(state);
+    expect(world.operation.error || world.operation.unhealthy).toContain('It crashed.');
+    expectServing(world, number);
+  });
+
+  it('is undone only as a whole', async () => {
+    const world = await started();
+    await world.settle();
+    expect(world.undoOne).toThrow('swarmctl stack restore --undo shop');
+    await world.undo().finish();
+    expect(world.state().slice(0, 2)).toEqual(version(2).slice(0, 2));
+  });
+
+  it('needs --skip for a volume that cannot be set aside', async () => {
+    const world = await aReleasedWorld();
+    world.put('pin', {
+      ...world.pins[1],
+      definition: { driver: 'local', driverOptions: { device: '/srv' }, labels: {} },
+    });
+    expect(() => world.restore()).toThrow('--skip wal');
+    expect(() => world.restore({ skipped: ['wall'] })).toThrow('no volume "wall" to skip');
+    await world.restore({ skipped: ['wal'] }).finish();
+    expect(world.state()).toEqual(['data 1', 'wal 2', 1]);
+  });
+
+  it("matches another stack's volumes by key, and never replaces one that belongs to it", async () => {
+    const world = await aReleasedWorld();
+    const [own] = world.backups();
+    const backup = { ...own, stack: 'prod', parts: own.parts.map((one) => ({ ...one, volume: `prod_${one.volume}` })) };
+    world.put('pin', { ...world.pins[1], stack: 'prod' });
+    await world.restore({ backup }).finish();
+    expect(world.result.warnings).toContain('The volume "wal" belongs to stack "prod", and keeps its data.');
+    expect(world.state().slice(0, 2)).toEqual(['data 1', 'wal 2']);
+  });
+});
