@@ -45,10 +45,11 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
         const revision = stack && (await awaitRunningRevision(lead, stack.name));
         await turns.share(lead.signal, () => backUp(group, turns, revision));
       }
-      const { beforeRelease, backupId } = BACKUP_STATE.read(lead.operation);
+      const { beforeRelease, backupId, isScheduled } = BACKUP_STATE.read(lead.operation);
       if (stack && beforeRelease !== 0)
         await lead.context.releases.noteBackup(stack.name, beforeRelease, backupId, lead.signal);
-      if (!group.isIn('starting')) await tidy(group, turns);
+      // Tidying does not change the ID of a stack's backup, so a user need not wait for it.
+      if (!group.isIn('starting') && (stack === undefined || isScheduled)) await tidy(group, turns);
       // A deploy judges the services itself, and may be the remedy for one that is broken.
       if (beforeRelease === 0 && parts.some(({ operation }) => operation.stoppedAtMs !== undefined))
         await judgeServices(group);
