@@ -6,7 +6,7 @@ import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
 import { planStackBackup } from '../../api/operator/backups/stack-backup-plan.ts';
 import { planStackRestore, planStackUndo } from '../../api/operator/backups/stack-restore-plan.ts';
 import { planUndo } from '../../api/operator/backups/undo-plan.ts';
-import { OperationFailure } from '../local-volumes/operation-errors.ts';
+import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { RepositoryTurns } from './repository-turns.ts';
@@ -156,6 +156,25 @@ describe("a stack's backup", () => {
     };
     const start = () => aWorld({ data: { method: 'stop' } }).backUp();
     expect(await failAtEveryStep(start, (world) => world.changeLeader(), check)).toEqual(['succeeded']);
+  });
+
+  it('unpauses one node at once if the other is lost with the leader', async () => {
+    const world = aWorld().backUp();
+    // A leader that has crashed sends nothing more.
+    const crashed = vi.spyOn(world.source, 'find');
+    world.onStep = () => {
+      if (world.saves.length < 3 || !world.target.isUp) return;
+      world.target.isUp = false;
+      crashed.mockRejectedValue(new Interruption('the leader is gone'));
+      world.leading.abort();
+    };
+    await world.clock.advance(1_000);
+    expect(world.source.containers[0].isPaused).toBe(true);
+    crashed.mockRestore();
+    world.changeLeader();
+    await world.clock.advance(1_000);
+    expect(world.source.containers[0].isPaused).toBe(false);
+    await world.stop();
   });
 
   it("follows the stack's schedule, covers a volume without a policy, and expires as a whole", async () => {

@@ -23,7 +23,7 @@ export async function attemptOperation(group: OperationGroup, runner: OperationR
   const { context, signal } = group.lead;
   for (let interruptions = 0; ; interruptions += 1) {
     try {
-      await awaitNodes(group);
+      await awaitNodes(group, runner);
       await group.each((run) => {
         run.beginAttempt();
         const reachable = nodesOf(run).filter((id) => run.isReachable(id));
@@ -44,7 +44,11 @@ export async function attemptOperation(group: OperationGroup, runner: OperationR
 }
 
 /** `watchOperation` limits this wait. */
-async function awaitNodes(group: OperationGroup): Promise<void> {
+async function awaitNodes(group: OperationGroup, runner: OperationRunner): Promise<void> {
+  const hasNodes = (run: OperationRun): boolean => run.findAbsentNode() === undefined;
+  // What the last leader has paused on one node must not wait for another.
+  const present = group.parts.filter(hasNodes);
+  if (present.length < group.parts.length) await Promise.allSettled(present.map(async (run) => runner.cleanUp?.(run)));
   const isOverdue = (run: OperationRun): boolean => {
     const { operation, heldMs = Number.POSITIVE_INFINITY } = run;
     const canServe = operation.stack !== undefined || run.isReachable(operation.sourceNodeId);
@@ -52,7 +56,7 @@ async function awaitNodes(group: OperationGroup): Promise<void> {
     return canResume && heldMs >= STOP_FOR_ABSENT_NODE_MS_MAX;
   };
   const poll = async (): Promise<boolean> => {
-    if (group.parts.every((run) => run.findAbsentNode() === undefined)) return true;
+    if (group.parts.every(hasNodes)) return true;
     if (group.parts.some(isOverdue)) await resumeUsers(group);
     return false;
   };
