@@ -128,6 +128,7 @@ const OF_OPERATORS = [
   'ArchiveSettings',
   'Audit',
   'Backups',
+  'StackBackups',
   'Proxy',
   'Problems',
   'Notifications',

@@ -63,7 +63,7 @@ export function resumeFailedUpdates(history: RevisionHistory): void {
     .filter((one, at) => one !== services[at]);
 }
 
-/** The stack of a restore is stopped, so there are no tasks to replace one by one. They all start as if they were new. */
+/** A restore has stopped the stack, so there are no tasks to replace one by one. */
 export function completeRollbacks(history: RevisionHistory): void {
   const ended = { state: 'rollback-completed', message: 'rollback completed', completedAtMs: history.nowMs } as const;
   history.updated = history.services.flatMap(({ updateStatus, ...service }) =>

@@ -34,7 +34,7 @@ async function aWorld() {
   });
 }
 
-it('starts nothing of a stopped stack, and then only the restored revision, each service after its dependencies', async () => {
+it('keeps the stack stopped, and then starts the restored revision in the order of its dependencies', async () => {
   const world = await aWorld();
   world.enter('releasing');
   const count = world.started.length;

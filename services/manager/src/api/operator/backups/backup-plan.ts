@@ -61,7 +61,8 @@ export function checkBackup(view: StoreView, principal: Principal, parts: readon
     if (method === 'dump' && commandsOf(policy).dump.length === 0) {
       throw new RpcError(
         'failed-precondition',
-        `The volume "${pin.id}" has no dump command. Add "database" or "dump" to its x-backup, or choose another method.`,
+        `The volume "${pin.id}" has no dump command. ` +
+          'Add "database" or "dump" to its x-backup, or choose another method.',
       );
     }
     const refusal = backupObstacleOf(view, pin) ?? firstBusyRefusal(pins);

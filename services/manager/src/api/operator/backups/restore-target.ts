@@ -19,12 +19,7 @@ export function restoreTargets(
   usable: readonly Node[],
 ): readonly Node[] {
   const pin = view.get('pin', name);
-  if (!isRestorable(view, name)) {
-    throw refused(
-      `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
-        `Restore into a new volume with "swarmctl volume restore --from ${name} NEW_VOLUME", and copy the files.`,
-    );
-  }
+  if (!isRestorable(view, name)) throw refused(describeUnrestorable(name));
   const busy = pin?.operation && busyRefusal(pin);
   if (busy !== undefined) throw refused(busy);
   const isUsable = (id: string | undefined): boolean => usable.some((node) => node.id === id);
@@ -50,6 +45,14 @@ export function isRestorable(view: StoreView, name: string): boolean {
   const mounts = servicesMounting(view, name).map(({ mount }) => mount);
   const definitions = [view.get('pin', name)?.definition, ...mounts.map(({ volume }) => volume)];
   return !definitions.some(hasDriverSettings) && mounts.every(({ type }) => type !== 'bind');
+}
+
+/** `from` says which backup is meant, as flags of "volume restore". */
+export function describeUnrestorable(name: string, from = `--from ${name}`): string {
+  return (
+    `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
+    `Restore into a new volume with "swarmctl volume restore ${from} NEW_VOLUME", and copy the files.`
+  );
 }
 
 /** Names the volumes that the services also need on the node. */

@@ -51,6 +51,6 @@ export function findReleaseBackup(view: StoreView, stack: string, toNumber: numb
     release === undefined || toNumber !== undefined
       ? `No deploy of stack "${stack}" took a backup ${toNumber === undefined ? 'yet' : `of revision ${toNumber}`}.`
       : `Revision ${release.number} of stack "${stack}" was deployed without --backup.`;
-  const remedy = `Choose a backup from "swarmctl stack backups ${stack}", and run "swarmctl stack restore --backup ID ${stack}".`;
+  const remedy = `Choose one from "swarmctl stack backups ${stack}" for "swarmctl stack restore --backup ID".`;
   throw new RpcError('failed-precondition', `${problem} ${remedy}`);
 }

@@ -153,7 +153,8 @@ function targetOf(view: StoreView, stack: string, backup: StackBackup | undefine
   if (backup) throw lacksRevision(backup);
   throw new RpcError(
     'failed-precondition',
-    `Stack "${stack}" no longer has the revision that ran on the replaced data. To keep the running one, add --data-only.`,
+    `Stack "${stack}" no longer has the revision that ran on the replaced data. ` +
+      'To keep the running one, add --data-only.',
   );
 }
 

@@ -9,6 +9,7 @@ import { backupPartsOf, savedPinsOf, volumesOfStack, withBackup } from '../../..
 import { joinParts, partsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { checkBackup, type OperationFacts, type StartPlan } from './backup-plan.ts';
+import { isRestorable } from './restore-target.ts';
 import { planVerification } from './verification-plan.ts';
 
 /** The change that starts a stack's backup. Throws RpcError if it cannot start. */
@@ -18,7 +19,10 @@ export function planStackBackup(
   { principal, id, nowMs }: OperationFacts,
 ): WritePlan<BackUpStackResponse> {
   const saved = savedPinsOf(view, stack);
-  const warnings = unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id)));
+  const warnings = [
+    ...unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id))),
+    ...saved.flatMap((pin) => (isRestorable(view, pin.id) ? [] : byHandWarning(pin.id))),
+  ];
   const beforeRelease = deployToken === '' ? 0 : deployNumberOf(view, stack, deployToken);
   if (beforeRelease !== 0) {
     const busy = saved.find(({ operation }) => operation !== undefined)?.operation;
@@ -37,6 +41,13 @@ export function planStackBackup(
   const pins = withBackup(parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
   const operation = joinParts(pins.flatMap((pin) => pin.operation ?? []));
   return { kind: 'change', change: writePins(pins), result: () => ({ operation, warnings }) };
+}
+
+function byHandWarning(name: string): string {
+  return (
+    `The volume "${name}" is a host path, or has a driver or driver options. ` +
+    'It is saved, but "stack restore" cannot put it back: its files must be copied by hand.'
+  );
 }
 
 function deployNumberOf(view: StoreView, stack: string, token: string): number {

@@ -20,7 +20,7 @@ import type { RestoredRelease } from '../../../volumes/local-volumes/operations/
 import { volumeKeyOf } from '../../../volumes/local-volumes/volume-keys.ts';
 import type { OperationFacts, StartPlan } from './backup-plan.ts';
 import { checkRestoredVolume, planRestore } from './restore-plan.ts';
-import { isRestorable, restoreTargets } from './restore-target.ts';
+import { describeUnrestorable, isRestorable, restoreTargets } from './restore-target.ts';
 import { planUndo } from './undo-plan.ts';
 
 export interface StackRestoreFacts extends Omit<OperationFacts, 'stack'> {
@@ -94,7 +94,7 @@ function matchVolumes(
       if (hasData.has(name)) warnings.push(`The volume "${name}" is not in this backup, and keeps its data.`);
     } else if (owner !== stack) warnings.push(`The volume "${name}" belongs to stack "${owner}", and keeps its data.`);
     else if (isRestorable(view, name)) sources.set(name, snapshot);
-    else throw refused(describeUnrestorable(name, key, snapshot));
+    else throw refusedVolume(name, key, snapshot);
   }
   const used = new Set(sources.values());
   const unmatched = backup.parts.filter(
@@ -106,16 +106,13 @@ function matchVolumes(
   if (sources.size > 0) return { sources, warnings };
   const wanted = backup.parts.map(({ partOf: part }) => part?.key).join(', ');
   throw refused(
-    `Nothing of backup ${backup.id} can be restored in stack "${stack}". It has the volumes ${wanted}. ${warnings.join(' ')}`.trimEnd(),
+    [`Stack "${stack}" can take nothing of backup ${backup.id}, which has ${wanted}.`, ...warnings].join(' '),
   );
 }
 
-function describeUnrestorable(name: string, key: string, { id, volume }: VolumeSnapshot): string {
-  return (
-    `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
-    `Get its files with "swarmctl volume restore --from ${volume} --snapshot ${shortSnapshotId(id)} NEW_VOLUME". ` +
-    `To restore the other volumes, add "--skip ${key}".`
-  );
+function refusedVolume(name: string, key: string, { id, volume }: VolumeSnapshot): RpcError {
+  const problem = describeUnrestorable(name, `--from ${volume} --snapshot ${shortSnapshotId(id)}`);
+  return refused(`${problem} To restore the other volumes, add "--skip ${key}".`);
 }
 
 /** The volumes of the stack's latest restore. Throws RpcError unless that is still the latest of each. */
@@ -134,8 +131,8 @@ export function findUndonePins(view: StoreView, stack: string): readonly [Volume
   const fellows = others.filter(({ lastRestore }) => lastRestore?.stack?.id === record.id);
   if (fellows.length + 1 === record.volumeCount) return [latest, ...fellows];
   throw refused(
-    `Cannot undo the latest restore of stack "${stack}": one of its volumes was since removed, or restored by itself. ` +
-      'Restore a backup instead.',
+    `Cannot undo the latest restore of stack "${stack}": ` +
+      'one of its volumes was since removed, or restored by itself. Restore a backup instead.',
   );
 }
 

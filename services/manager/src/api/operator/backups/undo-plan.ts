@@ -28,8 +28,11 @@ export function planUndo(
   { principal, id, nowMs, stack, release }: OperationFacts,
 ): StartPlan<UndoVolumeRestoreResponse> {
   const pin = resolvePin(view, principal, name);
-  if (pin.lastRestore?.stack !== undefined && stack === undefined) {
-    refuse(`The volume "${name}" was restored with its stack. Run "swarmctl stack restore --undo ${pin.stack}".`);
+  if (pin.lastRestore?.stack !== undefined && force !== true) {
+    refuse(
+      `The volume "${name}" was restored with its stack. Run "swarmctl stack restore --undo ${pin.stack}". ` +
+        "To undo only this volume's restore, add --force.",
+    );
   }
   const pins = restoredTogether(pin, view.list('pin'))
     .map((one) => resolvePin(view, principal, one.id))
