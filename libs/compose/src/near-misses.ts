@@ -36,7 +36,7 @@ interface Setting {
 const SETTINGS: readonly Setting[] = [
   {
     words: ['backup', 'backups', 'backuppolicy', 'backupschedule', 'backupverify', 'backupcheck'],
-    spellings: [['x-backup', ON_VOLUME]],
+    spellings: [['x-backup', `${ON_VOLUME}, or at the top level for the whole stack`]],
   },
   {
     words: ['pin', 'pins', 'pinn', 'pni', 'pinned', 'pinning'],

@@ -18,8 +18,8 @@ export class StackWorld extends ReleaseWorld {
     return new Proxy({}, { get: (_, method) => (request) => this.api[name][method](request, aCall()) });
   }
 
-  request(services, { stack = 'shop', prune = false, data = {} }) {
-    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} } }));
+  request(services, { stack = 'shop', prune = false, data = {}, backup }) {
+    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} }, 'x-backup': backup }));
     const read = readStackFile([{ name: '/compose.yml', bytes }], {
       stack,
       environment: {},

@@ -2,7 +2,8 @@
 import path from 'node:path';
 import type { HostMount } from '@skep/compose';
 import type { HostPathFinding, HostPin } from '@skep/contracts';
-import { isEligibleFor, isSystemPath, pathWithin } from '@skep/objects';
+import { isDefaultPolicy, isEligibleFor, isSystemPath, pathWithin } from '@skep/objects';
+import { planDefaultPolicy } from './default-policies.ts';
 import type { MountPlan } from './mount-plan.ts';
 import { HostFacts, namesOf } from './host-facts.ts';
 import { choosePins, isLocalData, mayPin, type PinGroup } from './host-pins.ts';
@@ -15,6 +16,18 @@ export function planHostPaths(
   const hosts = new HostFacts(plan, mounts, findings);
   const groups = new Map(choosePins(hosts).flatMap((group) => group.uses.map((use) => [use, group] as const)));
   for (const use of hosts.uses) finish(hosts, use, groups.get(use));
+  for (const { pin, uses } of new Set(groups.values())) {
+    const obstacle = isFile(hosts, pin.path) ? 'it is a single file of the node' : undefined;
+    planDefaultPolicy(plan, { uses, whole: uses.filter(({ source }) => source === pin.path), obstacle });
+  }
+  const unpinned = hosts.uses.filter((use) => !groups.has(use) && !isSystemPath(use.source));
+  for (const uses of Map.groupBy(unpinned, ({ source }) => source).values()) {
+    planDefaultPolicy(plan, { uses, whole: uses, obstacle: 'it is not pinned to one node' });
+  }
+}
+
+function isFile({ findings }: HostFacts, source: string): boolean {
+  return findings.some((one) => one.path === source && one.kind === 'file');
 }
 
 function finish(hosts: HostFacts, use: HostMount, group: PinGroup | undefined): void {
@@ -83,12 +96,11 @@ function report(
   { home, isCreated }: { home: string | undefined; isCreated: boolean },
 ): void {
   const { plan } = hosts;
-  const mount = plan.specOf(use).task.container.mounts.find(({ target }) => target === use.target);
-  const isFolder = !hosts.findings.some((one) => one.path === use.source && one.kind === 'file');
+  const mount = plan.mountOf(use);
   const remedy = pin
     ? 'Put x-backup on the mount of the whole folder'
     : 'It is not pinned to one node. Set "x-pin: true"';
-  plan.backUp(use, pin?.path === use.source && isFolder ? mount?.source : undefined, remedy);
+  plan.backUp(use, pin?.path === use.source && !isFile(hosts, use.source) ? mount?.source : undefined, remedy);
   const what = use.path === use.source ? 'is a path of the node' : `is the node's ${use.source}`;
   const homes = plan.facts.nodes.filter(({ id }) => id === home);
   const place = home === undefined ? '' : ` to ${homes.length === 0 ? 'a removed node' : namesOf(homes)}`;
@@ -98,7 +110,7 @@ function report(
     running &&
     !running.project?.pin &&
     !pin.isExplicit &&
-    !use.policy &&
+    (!use.policy || isDefaultPolicy(use.policy)) &&
     !plan.hasSteps(use) &&
     running.createSource === mount?.createSource;
   const pinned = pin ? `${isDeferred ? 'to be ' : ''}pinned${place} as ${pin.volume}` : 'not pinned';

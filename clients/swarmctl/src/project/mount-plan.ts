@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
 import type { HostMount } from '@skep/compose';
-import type { LocalVolume, Mount, Node, ProjectMount, ServiceSpec, Task } from '@skep/contracts';
+import type { LocalVolume, Mount, Node, ProjectMount, ServiceSpec, Task, VolumeBackupPolicy } from '@skep/contracts';
 import type { Problem } from '@skep/deploy';
 import { type FileSet, mapMounts, runsOneTask } from '@skep/objects';
 
@@ -52,6 +52,11 @@ export class MountPlan {
 
   specOf({ service }: Pick<HostMount, 'service'>): ServiceSpec {
     return this.specs.get(service) as ServiceSpec;
+  }
+
+  /** The mount as it is planned so far. */
+  mountOf(use: HostMount): Mount | undefined {
+    return this.specOf(use).task.container.mounts.find(({ target }) => target === use.target);
   }
 
   /** The mount that the service has at that target now. */
@@ -134,17 +139,16 @@ export class MountPlan {
     if ([...this.specs.values()].some(({ backups }) => backups?.items.some(({ volume }) => volume === source))) {
       return this.refuse(use, `${use.path} already has a backup policy. Remove one of them`);
     }
+    this.addPolicy(use, { ...use.policy, volume: source });
+  }
+
+  addPolicy(use: HostMount, policy: VolumeBackupPolicy): void {
     const spec = this.specOf(use);
-    const items = [...(spec.backups?.items ?? []), { ...use.policy, volume: source }];
-    this.specs.set(use.service, { ...spec, backups: { items } });
+    this.specs.set(use.service, { ...spec, backups: { items: [...(spec.backups?.items ?? []), policy] } });
   }
 
   describe(use: HostMount, text: string): void {
-    const [before, after] = [
-      this.runningAt(use),
-      this.specOf(use).task.container.mounts.find(({ target }) => target === use.target),
-    ];
-    const isNew = before?.source !== after?.source;
+    const isNew = this.runningAt(use)?.source !== this.mountOf(use)?.source;
     this.lines.push({ isNew, text: `${use.service}: ${use.path} at ${use.target} ${text}` });
   }
 

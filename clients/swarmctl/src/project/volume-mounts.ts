@@ -15,6 +15,7 @@ import {
   WATCHED_BYTES_MAX,
 } from '@skep/objects';
 import type { Mount, ProjectMount } from '@skep/contracts';
+import { planDefaultPolicy } from './default-policies.ts';
 import type { MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
 import { allHaveSubpaths, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
@@ -92,6 +93,9 @@ export async function planVolume(
     if (use === first && set.entries.length > 0)
       plan.deliveries.push({ mount, set, forced, services: users.map(({ service }) => service) });
   }
+  const whole = users.filter(({ source, isNested }) => source === root.source && !isNested);
+  const obstacle = isPinned || pinsOnWrite ? undefined : 'each node has its own copy';
+  planDefaultPolicy(plan, { uses: users, whole, obstacle });
 }
 
 /** An empty file or a database is there to be written. */

@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { readStackFile } from '../stack/stack-file.ts';
 import { changedKeys, summariseChanges } from './index.ts';
 
-function specOf(keys = '', volume = '') {
-  const text = `
+function specOf(keys = '', volume = '', top = '') {
+  const text = `${top}
 services:
   web: { <<: { image: "app:1", volumes: ["data:/data"] }, ${keys} }
   db: { image: "db:1" }
-volumes: { data: { ${volume} } }
+volumes: { data: { ${volume} }, more: {} }
 networks: { front: {} }
 secrets: { key: { external: true } }`;
   const file = { name: 'compose.yaml', bytes: Buffer.from(text) };
@@ -51,6 +51,20 @@ describe('the changed keys of a service', () => {
     ['dns: [192.0.2.1, 192.0.2.2]', 'dns: [192.0.2.2, 192.0.2.1]', ['dns:  >']],
   ])('from {%s} to {%s}', (before, after, expected) => {
     expect(lines(changedKeys(specOf(before), specOf(after)))).toEqual(expected);
+  });
+
+  it("name the stack's backup policy once, and an exclusion", () => {
+    const [keys, top] = [
+      'volumes: ["data:/data", "more:/more"]',
+      'x-backup: { schedule: "@daily", keep: { last: 2 } }',
+    ];
+    const changed = changedKeys(specOf(keys), specOf(keys, 'x-backup: false', top));
+    expect(lines(changed)).toEqual([
+      'x-backup.schedule:  > @daily',
+      'x-backup.keep:  > last 2',
+      'volumes.data.x-backup:  > false',
+    ]);
+    expect(summariseChanges('shop', [{ name: 'shop_web', deed: 'update', fields: changed }])).toBe('web: x-backup');
   });
 
   it('start a backup policy with its schedule, and keep a long command whole', () => {

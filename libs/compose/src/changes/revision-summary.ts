@@ -24,11 +24,11 @@ function summariseKeys(service: ServiceDifference): string {
 
 /** What several changed keys are summed up as. */
 function sectionOf(key: string): string {
-  return /^volumes\..*\.x-backup\./.test(key) ? 'x-backup' : (/^(deploy\.)?[^.]*/.exec(key)?.[0] ?? key);
+  return /^volumes\..*\.x-backup(\.|$)/.test(key) ? 'x-backup' : (/^(deploy\.)?[^.]*/.exec(key)?.[0] ?? key);
 }
 
 function describeKey({ path, before, after }: PlannedField): string {
-  if (path !== 'image') return path.replace(/^volumes\..*\.(?=x-backup\.)/, '');
+  if (path !== 'image') return path.replace(/^volumes\..*\.(?=x-backup(\.|$))/, '');
   if (after === '' || after.endsWith(')')) return 'new image';
   const repository = before.replace(/[^:/]*$/, '');
   return `image ${repository.endsWith(':') && after.startsWith(repository) ? after.slice(repository.length) : after}`;

@@ -1,6 +1,7 @@
 // A service's spec as the keys and values of its file, to be read by people.
 import type {
   Affinity,
+  BackupSchedule,
   Dependency,
   DeviceMapping,
   DeviceRequest,
@@ -19,6 +20,7 @@ import {
   CONTAINER_NAME_LABEL,
   formatCompactBytes,
   formatDuration,
+  isDefaultPolicy,
   mapRouteSecrets,
   REACH_STARTING_LABEL,
   stackOfSpec,
@@ -145,8 +147,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
   'routes.items': each((route: Route, { short }) =>
     formatRoute(mapRouteSecrets(route, ({ name, source }) => ({ name: short(name || source), source }))),
   ),
-  'backups.items': (policies: readonly VolumeBackupPolicy[], place) =>
-    policies.flatMap((policy) => backupEntries(policy, place)),
+  'backups.items': backupEntries,
   // No key of the file sets these.
   'task.container.imageId': silent,
   'task.placement.platforms': silent,
@@ -201,20 +202,33 @@ function environmentEntries(variables: readonly string[]): readonly Entry[] {
   });
 }
 
-function backupEntries(policy: VolumeBackupPolicy, { short }: Place): readonly Entry[] {
-  const { schedule, verification } = policy;
+function backupEntries(policies: readonly VolumeBackupPolicy[], { short }: Place): readonly Entry[] {
+  const stack = policies.find((policy) => policy.stack !== undefined)?.stack;
+  const ofVolumes = policies.flatMap((policy) => {
+    const key = `volumes.${short(policy.volume)}.x-backup`;
+    const exclusion = policy.excluded === true ? [{ key, text: 'false' }] : [];
+    return isDefaultPolicy(policy)
+      ? exclusion
+      : [...exclusion, ...policyEntries(key, policy, policy.verification?.schedule)];
+  });
+  return [...(stack ? policyEntries('x-backup', stack, stack.verifySchedule) : []), ...ofVolumes];
+}
+
+function policyEntries(
+  key: string,
+  policy: Partial<VolumeBackupPolicy> & Pick<VolumeBackupPolicy, 'retention'>,
+  verify: BackupSchedule | undefined,
+): readonly Entry[] {
   const keep = Object.entries(policy.retention).filter(([, count]) => count > 0);
   return Object.entries({
-    schedule: schedule?.cron ?? '',
-    time_zone: (schedule ?? verification?.schedule)?.timeZone ?? '',
-    method: policy.method,
+    schedule: policy.schedule?.cron ?? '',
+    time_zone: (policy.schedule ?? verify)?.timeZone ?? '',
+    method: policy.method ?? '',
     database: policy.database ?? '',
-    dump: writeShellCommand(policy.dumpCommand),
-    restore: writeShellCommand(policy.restoreCommand),
+    dump: writeShellCommand(policy.dumpCommand ?? []),
+    restore: writeShellCommand(policy.restoreCommand ?? []),
     keep: keep.map(([period, count]) => `${period} ${count}`).join(', '),
-    verify: verification?.schedule?.cron ?? '',
-    check: writeShellCommand(verification?.checkCommand ?? []),
-  }).flatMap(([name, text]) =>
-    text === '' ? [] : [{ key: `volumes.${short(policy.volume)}.x-backup.${name}`, text }],
-  );
+    verify: verify?.cron ?? '',
+    check: writeShellCommand(policy.verification?.checkCommand ?? []),
+  }).flatMap(([name, text]) => (text === '' ? [] : [{ key: `${key}.${name}`, text }]));
 }

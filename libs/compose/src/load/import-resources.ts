@@ -18,6 +18,10 @@ export function importResources(own: MappingNode, included: readonly MappingNode
       if (file === keyPlace.file) continue;
       files.warn({ place: keyPlace, text: `service ${name} is also defined at ${file}:${line}. The two are merged.` });
     }
+    const backup = project.entries.get('x-backup');
+    if (backup !== undefined && backup.value.isAnchored !== true) {
+      files.warn({ place: backup.keyPlace, text: 'x-backup is ignored in an included file. Move it to the main one.' });
+    }
     files.budget.spend('values', extentOf(project).values, project.place);
     const resources = mapChildren(project, (section, key) => (NOT_IMPORTED.test(key) ? undefined : section));
     imported = mergeMappings(imported, resources, []);

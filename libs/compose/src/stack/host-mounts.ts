@@ -1,13 +1,13 @@
 // A file's bind mounts as they were written. What they become depends on the disk and the cluster.
 import path from 'node:path';
-import type { VolumeBackupPolicy } from '@skep/contracts';
+import type { StackBackupPolicy, VolumeBackupPolicy } from '@skep/contracts';
 import { pathWithin } from '@skep/objects';
 import { formatPlace } from '../file-problems.ts';
 import type { ScalarNode, SourceNode } from '../source/source-node.ts';
 import { nodeAt } from '../source/tree.ts';
 import type { ServiceEntry } from './service-networks.ts';
 import type { StackInputs } from './stack-inputs.ts';
-import { toPolicy } from './volume-backups.ts';
+import { toVolumePolicy } from './volume-backups.ts';
 
 export interface HostMount {
   /** The service's name in the cluster. */
@@ -21,8 +21,10 @@ export interface HostMount {
   /** Compose would create a missing source. */
   readonly createsSource: boolean;
   readonly pin: boolean | undefined;
-  /** Its `volume` is empty. */
+  /** From its own `x-backup`. Its `volume` is empty. */
   readonly policy: VolumeBackupPolicy | undefined;
+  /** Otherwise, from the top-level one or from "x-backup: false". It has no say in what the mount becomes. */
+  readonly defaultPolicy: VolumeBackupPolicy | undefined;
   readonly place: string;
 }
 
@@ -31,6 +33,7 @@ export function hostMountsOf(
   name: string,
   { service, report }: ServiceEntry,
   inputs: StackInputs,
+  stack: StackBackupPolicy | undefined,
 ): readonly HostMount[] {
   return (service.volumes ?? []).flatMap((mount, index): readonly HostMount[] => {
     const { type, source = '', target, 'x-pin': pin, 'x-backup': backup } = mount;
@@ -41,7 +44,9 @@ export function hostMountsOf(
         if (mount[key] !== undefined) report.ignore([...at, key], reason);
       return [];
     }
-    if (backup?.service !== undefined)
+    const isOwn = typeof backup === 'object';
+    const policy = toVolumePolicy('', backup, stack, report.below(at));
+    if (isOwn && backup.service !== undefined)
       report.ignore([...at, 'x-backup', 'service'], "The mount's service runs the commands");
     const node = report.node(at);
     return [
@@ -49,7 +54,8 @@ export function hostMountsOf(
         ...{ service: name, target, source: path.resolve(source), readOnly: mount.read_only === true, pin },
         path: portablePathOf(path.resolve(source), node, inputs),
         createsSource: node?.kind === 'scalar' || mount.bind?.create_host_path === true,
-        policy: backup && toPolicy('', backup, report.below(at)),
+        policy: isOwn ? policy : undefined,
+        defaultPolicy: isOwn ? undefined : policy,
         place: formatPlace(report.place(at)),
       },
     ];

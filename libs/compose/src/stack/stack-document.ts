@@ -32,7 +32,7 @@ interface StepDocument
 export interface MountDocument extends VolumeDocument {
   readonly consistency?: string;
   readonly 'x-pin'?: boolean;
-  readonly 'x-backup'?: BackupDocument;
+  readonly 'x-backup'?: BackupDocument | boolean;
   readonly bind?: VolumeDocument['bind'] & { readonly selinux?: string };
 }
 
@@ -82,17 +82,21 @@ export type NormalService = Replace<
   }
 >;
 
-/** The `x-backup` of a volume. */
-export interface BackupDocument {
+/** The top-level `x-backup`. */
+export interface StackBackupDocument {
   readonly schedule?: string;
   readonly time_zone?: string;
   readonly keep?: Partial<BackupRetention>;
+  readonly verify?: string;
+}
+
+/** The `x-backup` of a volume. */
+export interface BackupDocument extends StackBackupDocument {
   readonly method?: BackupMethod;
   readonly database?: string;
   readonly service?: string;
   readonly dump?: string | readonly string[];
   readonly restore?: string | readonly string[];
-  readonly verify?: string;
   readonly check?: string | readonly string[];
 }
 
@@ -110,7 +114,7 @@ export interface ComposeResource extends Pick<NetworkDocument, 'internal' | 'att
   readonly content?: string;
   readonly template_driver?: string;
   readonly 'x-pin'?: boolean;
-  readonly 'x-backup'?: BackupDocument;
+  readonly 'x-backup'?: BackupDocument | boolean;
 }
 
 /** A resource with its name in the cluster. */

@@ -19,7 +19,8 @@ import type { ServiceEntry } from './service-networks.ts';
 import { withoutBuildSecrets } from './build-secrets.ts';
 import { type StackBuild, toStackBuilds } from './stack-build.ts';
 import { type ComposeModel, escapeModel, toModelService } from './stack-config.ts';
-import type { ComposeResource, ComposeService, NormalResource } from './stack-document.ts';
+import type { ComposeResource, ComposeService, NormalResource, StackBackupDocument } from './stack-document.ts';
+import { toStackPolicy, withOnlyStackBackup } from './stack-backup.ts';
 import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-names.ts';
 import { type Findings, Report } from './stack-report.ts';
 import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
@@ -69,7 +70,10 @@ interface ResourceEntry {
   readonly report: Report;
 }
 
-const checkTopLevel = shapeCheck<object>({ ...stackSchema, holdsAnchors: true }, 'compose');
+const checkTopLevel = shapeCheck<{ readonly 'x-backup'?: StackBackupDocument }>(
+  { ...stackSchema, holdsAnchors: true },
+  'compose',
+);
 const checkService = shapeCheck<ComposeService>(SECTION_SCHEMAS.services, 'compose');
 const RESOURCE_CHECKS = {
   networks: shapeCheck<ComposeResource>(SECTION_SCHEMAS.networks, 'compose'),
@@ -119,6 +123,10 @@ class StackReading {
   /** The result is valid only if there are no problems. */
   read(sentMounts: StackOptions['sentMounts']): StackObjects {
     const { stack, inputs } = this;
+    const backup = this.report().acceptShape(checkTopLevel(withOnlyStackBackup(this.root, this.report())))?.[
+      'x-backup'
+    ];
+    const policy = backup && toStackPolicy(backup, this.report());
     this.checkTopLevel();
     this.checkLabels();
     const networks = this.readResources('networks');
@@ -142,7 +150,7 @@ class StackReading {
     const context = toStackContext(entries, names, inputs);
     const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
     // A service with an invalid shape has no spec, so its volumes would look unused.
-    const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, volumes.values());
+    const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, [...volumes.values()], policy);
     const builds = toStackBuilds(entries, specs, context);
     const storedSecrets = withoutBuildSecrets(secrets, builds, specs.values());
     const all = [...specs.values()];
@@ -165,6 +173,10 @@ class StackReading {
     const mounted = new Set(services.flatMap(({ spec }) => spec.task.container.mounts.map(({ source }) => source)));
     warnOfUnused(networks, joined);
     warnOfUnused(volumes, mounted);
+    const hostMounts = [...entries].flatMap(([key, entry]) => hostMountsOf(nameOf(key), entry, inputs, policy));
+    if (policy && all.every(({ backups }) => !backups) && hostMounts.every(({ readOnly, pin }) => readOnly && !pin)) {
+      this.report().ignore(['x-backup'], 'The stack has no pinned volume');
+    }
     const model = {
       services: [...entries].map(([key, { service }]) => [key, toModelService(service)] as const),
       networks: [...names.networks].filter(([key, { name }]) => key !== STACK_DEFAULT_NETWORK || joined.has(name)),
@@ -181,9 +193,9 @@ class StackReading {
       networks: this.toNetworks(networks, joined),
       volumes: [],
       files: [...this.toFiles('Secret', storedSecrets), ...this.toFiles('Config', configs)],
-      config: escapeModel({ name: stack, ...Object.fromEntries(sections) }),
+      config: escapeModel({ name: stack, ...present('x-backup', backup), ...Object.fromEntries(sections) }),
       builds,
-      hostMounts: [...entries].flatMap(([key, entry]) => hostMountsOf(nameOf(key), entry, inputs)),
+      hostMounts,
       folders: { project: inputs.resolve('.'), home: inputs.resolve('~') },
     };
   }
@@ -194,7 +206,6 @@ class StackReading {
 
   private checkTopLevel(): void {
     const report = this.report();
-    report.acceptShape(checkTopLevel(this.root));
     const name = this.root.entries.get('name')?.value;
     if (name !== undefined && (name.kind !== 'scalar' || ![name.text, toProjectName(name.text)].includes(this.stack))) {
       report.ignore(['name'], `The command line or COMPOSE_PROJECT_NAME names the stack ${this.stack}`);

@@ -135,24 +135,38 @@ const retention: Schema = {
 
 const backupCommand = oneOrMore('a shell command, or a list of a program and its arguments');
 
-const backup: Schema = {
-  ...mapping({
-    schedule: ['When backups are taken (default: only on request)', text('a cron expression such as "0 3 * * *"')],
-    time_zone: ['Time zone of the schedules (default UTC)', text('an IANA time zone such as Europe/Berlin')],
-    keep: ['Backups to retain (default: last 3, daily 7, weekly 4, monthly 6)', retention],
-    database: ['Built-in recipe, in place of dump and restore', choice(...BACKUP_DATABASES)],
-    method: ['How a backup is taken (default: dump with database or dump, else pause)', choice(...BACKUP_METHODS)],
-    service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
-    dump: ['Command that writes a dump to its standard output', backupCommand],
-    restore: ['Command that loads a dump from its standard input', backupCommand],
-    verify: [
-      'When the newest backup is verified (default: only on request)',
-      text('a cron expression such as "0 5 * * 0"'),
-    ],
-    check: ['Command that must succeed in a copy of the service that has the restored data', backupCommand],
-  }),
+const backupKeys: Keys = {
+  schedule: ['When backups are taken (default: only on request)', text('a cron expression such as "0 3 * * *"')],
+  time_zone: ['Time zone of the schedules (default UTC)', text('an IANA time zone such as Europe/Berlin')],
+  keep: ['Backups to retain (default: last 3, daily 7, weekly 4, monthly 6)', retention],
+  verify: [
+    'When the newest backup is verified (default: only on request)',
+    text('a cron expression such as "0 5 * * 0"'),
+  ],
+};
+
+const volumeBackupKeys: Keys = {
+  database: ['Built-in recipe, in place of dump and restore', choice(...BACKUP_DATABASES)],
+  method: ['How a backup is taken (default: dump with database or dump, else pause)', choice(...BACKUP_METHODS)],
+  service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
+  dump: ['Command that writes a dump to its standard output', backupCommand],
+  restore: ['Command that loads a dump from its standard input', backupCommand],
+  check: ['Command that must succeed in a copy of the service that has the restored data', backupCommand],
+};
+
+export const STACK_BACKUP_KEYS: readonly string[] = Object.keys(backupKeys);
+export const VOLUME_BACKUP_KEYS: readonly string[] = Object.keys(volumeBackupKeys);
+
+const stackBackup: Schema = {
+  ...mapping(backupKeys),
   expected: 'a mapping such as { schedule: "0 3 * * *" }',
   hasExtensions: false,
+};
+
+const backup: Schema = {
+  ...extend(stackBackup, { '': volumeBackupKeys }),
+  type: ['object', 'boolean'],
+  expected: 'false, or a mapping such as { schedule: "0 3 * * *" }',
 };
 
 const stackServiceSchema: Schema = extend(withExtensionSchemas(withoutHeader(serviceSchema)), {
@@ -181,7 +195,7 @@ const stackServiceSchema: Schema = extend(withExtensionSchemas(withoutHeader(ser
   'ports.[]': { app_protocol: accepted('Ports are balanced by connection, whatever the application protocol') },
   'volumes.[]': {
     'x-pin': ['For a bind mount: keep all its users on one node (default: if it has one writer)', flag],
-    'x-backup': ['For a bind mount: how and when it is backed up', backup],
+    'x-backup': ["For a bind mount: how and when it is backed up; false leaves it out of the stack's backups", backup],
     consistency: accepted('It is only for Docker Desktop'),
     image: refused('Tasks cannot mount images. Copy the files into the image or a volume'),
   },
@@ -222,7 +236,7 @@ const stackVolumeSchema: Schema = mapping({
   driver: ['Driver that creates the volume on each node', text('a volume driver')],
   driver_opts: ['Options for the volume driver', scalars('a mapping of options')],
   'x-pin': ['Keep all users of the volume on one node (default: if it is written to and is on a local disk)', flag],
-  'x-backup': ['How and when the volume is backed up', backup],
+  'x-backup': ["How and when the volume is backed up; false leaves it out of the stack's backups", backup],
 });
 
 const stackConfigSchema: Schema = extend(withoutHeader(fileSchema), { '': resourceKeys('config', false) });
@@ -258,5 +272,9 @@ export const stackSchema: Schema = mapping({
   volumes: ['Named volumes that the services mount', section],
   secrets: ['Secrets that the services mount', section],
   configs: ['Configs that the services mount', section],
+  'x-backup': [
+    'When all pinned volumes of the stack are saved as one backup, and how many of those are kept',
+    stackBackup,
+  ],
   models: MODELS,
 });

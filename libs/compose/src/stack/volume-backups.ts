@@ -1,7 +1,11 @@
-import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
+import { compareText } from '@skep/base';
+import type { Mount, ServiceSpec, StackBackupPolicy, VolumeBackupPolicy } from '@skep/contracts';
 import {
   isExternalVolume,
+  isJob,
   isWrittenByReplicas,
+  pinnedVolumesOf,
+  toDefaultPolicy,
   pinningOf,
   toBackupRetention,
   validateBackupPolicy,
@@ -30,20 +34,32 @@ interface VolumeEntry {
   readonly report: Report;
 }
 
-/** The specs, by their keys in the file, with each volume's `x-backup` added to one service that mounts the volume. */
+interface VolumeUse {
+  /** The service's key in the file. */
+  readonly key: string;
+  readonly spec: ServiceSpec;
+  readonly mount: Mount;
+  readonly pinning: ReturnType<typeof pinningOf>;
+}
+
+/** The specs, by their keys in the file, with each volume's policy added to one service that mounts the volume. */
 export function withBackupPolicies(
   specs: ReadonlyMap<string, ServiceSpec>,
-  volumes: Iterable<VolumeEntry>,
+  volumes: readonly VolumeEntry[],
+  stack: StackBackupPolicy | undefined,
 ): ReadonlyMap<string, ServiceSpec> {
   const result = new Map(specs);
-  const seen = new Set<string>();
-  for (const { resource, report } of volumes) {
-    const { name, [KEY]: document } = resource;
-    if (document === undefined) continue;
-    if (seen.has(name)) report.problem([KEY], `the volume ${name} already has a backup policy. Remove one of them.`);
-    seen.add(name);
-    const policy = toPolicy(name, document, report);
-    const key = chooseService(specs, name, document, report);
+  for (const [name, entries] of Map.groupBy(volumes, ({ resource }) => resource.name)) {
+    const [first, ...others] = entries.filter(({ resource }) => resource[KEY] !== undefined);
+    const { resource, report } = (first ?? entries[0]) as VolumeEntry;
+    const document = resource[KEY];
+    for (const other of others.filter((one) => document !== false || one.resource[KEY] !== false)) {
+      other.report.problem([KEY], `the volume ${name} already has a backup policy. Remove one of them.`);
+    }
+    const policy = toVolumePolicy(name, document, stack, report);
+    if (policy === undefined) continue;
+    const key =
+      typeof document === 'object' ? chooseService(specs, name, document, report) : chooseHolder(specs, policy, report);
     const spec = key === undefined ? undefined : result.get(key);
     if (key === undefined || spec === undefined) continue;
     if (policy.database !== undefined && spec.task.container.env.some((one) => UNKNOWN_PASSWORD.test(one))) {
@@ -53,6 +69,18 @@ export function withBackupPolicies(
     result.set(key, { ...spec, backups: { items: [...(spec.backups?.items ?? []), policy] } });
   }
   return result;
+}
+
+/** Undefined if neither the volume nor the stack has an `x-backup`. */
+export function toVolumePolicy(
+  volume: string,
+  document: BackupDocument | boolean | undefined,
+  stack: StackBackupPolicy | undefined,
+  report: Report,
+): VolumeBackupPolicy | undefined {
+  if (typeof document === 'object') return { ...toPolicy(volume, document, report), ...(stack && { stack }) };
+  if (document === true) report.problem([KEY], invalidValue('true', 'false, or a mapping such as { method: pause }'));
+  return document === false || stack !== undefined ? toDefaultPolicy(volume, stack, document === false) : undefined;
 }
 
 export function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
@@ -89,6 +117,37 @@ function toCommand(given: string | readonly string[] | undefined): readonly stri
   return given.trim() === '' ? [''] : ['/bin/sh', '-c', given];
 }
 
+/** The service for a policy without commands. If there is none, a volume that is written to gets a warning. */
+function chooseHolder(
+  specs: ReadonlyMap<string, ServiceSpec>,
+  { volume, excluded }: VolumeBackupPolicy,
+  report: Report,
+): string | undefined {
+  const mounts = mountsOf(specs, volume).sort(
+    (a, b) => Number(isJob(a.spec.mode)) - Number(isJob(b.spec.mode)) || compareText(a.key, b.key),
+  );
+  const pinning = mounts.find(({ spec }) => pinnedVolumesOf(spec).includes(volume));
+  if (pinning !== undefined) return pinning.key;
+  const writer = mounts.find(({ mount }) => !mount.readOnly);
+  // What the stack only reads may get its policy from another.
+  if (excluded === true) return (writer ?? mounts.find(({ spec, mount }) => !isExternalVolume(spec.task, mount)))?.key;
+  if (writer !== undefined) {
+    report.warn(
+      [],
+      `is left out of the stack's backups, because the stack does not pin it to one node. If that is intended, set "x-backup: false".`,
+    );
+  }
+  return undefined;
+}
+
+function mountsOf(specs: ReadonlyMap<string, ServiceSpec>, volume: string): VolumeUse[] {
+  return [...specs].flatMap(([key, spec]) =>
+    spec.task.container.mounts
+      .filter(({ type, source }) => type === 'volume' && source === volume)
+      .map((mount) => ({ key, spec, mount, pinning: pinningOf(spec, mount) })),
+  );
+}
+
 /** Undefined after reporting why no service can hold the policy. */
 function chooseService(
   specs: ReadonlyMap<string, ServiceSpec>,
@@ -98,11 +157,7 @@ function chooseService(
 ): string | undefined {
   const { service } = document;
   const refuse = (path: DocumentPath, text: string): undefined => void report.problem([KEY, ...path], text);
-  const mounts = [...specs].flatMap(([key, spec]) =>
-    spec.task.container.mounts
-      .filter(({ type, source }) => type === 'volume' && source === volume)
-      .map((mount) => ({ key, spec, mount, pinning: pinningOf(spec, mount) })),
-  );
+  const mounts = mountsOf(specs, volume);
   if (mounts.length === 0) return refuse([], 'no service mounts the volume. Mount it, or remove the key.');
   const users = mounts.filter(({ pinning }) => pinning !== 'ignores');
   const claimants = users.filter(({ pinning }) => pinning === 'claims');

@@ -262,11 +262,17 @@ export {
   RETENTION_PERIODS,
   toBackupRetention,
   validateBackupPolicy,
+  canHoldPolicy,
+  isDefaultPolicy,
+  stackPolicyOf,
+  verifyScheduleOf,
+  toDefaultPolicy,
   validateStateBackups,
   withRequestedPolicies,
 } from './backups/backup-policy.ts';
 export {
   type HeldPolicy,
+  pinnedVolumesOf,
   policyAmong,
   withCommandsOf,
   withLatestPolicies,

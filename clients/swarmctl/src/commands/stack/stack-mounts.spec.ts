@@ -22,7 +22,7 @@ async function plan(services, files = {}, options = {}) {
   ]);
   for (const [name, text] of Object.entries({
     ...files,
-    'c.yml': JSON.stringify({ services: Object.fromEntries(defined) }),
+    'c.yml': JSON.stringify({ services: Object.fromEntries(defined), 'x-backup': options.backup }),
   })) {
     mkdirSync(dirname(`${project}/${name}`), { recursive: true });
     writeFileSync(`${project}/${name}`, text);
@@ -219,4 +219,62 @@ describe('a host path', () => {
       expect(refusal).toContain('does not exist on nodes n1, n2');
     },
   );
+});
+
+describe('the top-level x-backup', () => {
+  const backup = { schedule: '@daily' };
+  const bind = (source, more) => ({
+    type: 'bind',
+    source,
+    target: `/${source.replace(/\W/g, '')}`,
+    bind: { create_host_path: true },
+    ...more,
+  });
+  const disks = { '/srv/a': ['folder'], '/srv/nfs': ['nfs', 'nfs'], '/srv/file': ['file'] };
+  const files = { 'a.conf': 'a', 'b.conf': 'b' };
+  const policiesOf = ({ specs }) =>
+    specs
+      .flatMap(({ backups }) => backups?.items ?? [])
+      .map(
+        ({ volume, method, stack, excluded }) =>
+          `${volume.replace(/-[0-9a-f]{6}$/, '')} ${excluded ? 'excluded' : method} ${stack?.schedule.cron}`,
+      );
+
+  it('covers what is pinned, once, and changes no mount', async () => {
+    const services = {
+      a: ['./data:/d', './a.conf:/a:ro', '/srv/a:/h', '/var/run/docker.sock:/s'],
+      b: ['./data:/d', bind('./own', { 'x-backup': { method: 'live' } }), bind('./cache', { 'x-backup': false })],
+      c: ['./b.conf:/b'],
+    };
+    const planned = await plan(services, files, { disks, backup });
+    expect(policiesOf(planned)).toEqual([
+      'shop_data pause @daily',
+      '/srv/a pause @daily',
+      'shop_own live @daily',
+      'shop_cache excluded @daily',
+      'shop_b.conf pause @daily',
+    ]);
+    expect(planned.said).not.toContain('left out');
+    const plain = { ...services, b: [...services.b.slice(0, 2), bind('./cache')] };
+    expect(planned.mounts).toEqual((await plan(plain, files, { disks })).mounts);
+  });
+
+  it.each([
+    ['./data', { 'x-pin': false }],
+    ['/srv/nfs', {}],
+    ['/srv/file', {}],
+  ])('warns once of %s %j, unless it is excluded', async (source, more) => {
+    const planWith = (keys) =>
+      plan({ a: [bind(source, { ...more, ...keys })], b: [bind(source, more)] }, {}, { disks, backup });
+    const [warned, silenced] = [await planWith({}), await planWith({ 'x-backup': false })];
+    expect(warned.said.match(/is left out of the stack's backups/g)).toHaveLength(1);
+    expect([policiesOf(warned), warned.refusal, silenced.refusal]).toEqual([[], '', '']);
+    expect(silenced.said).not.toContain('x-backup');
+  });
+
+  it('does not exclude a volume for a folder inside it', async () => {
+    const planned = await plan({ a: ['./data:/d'], b: [bind('./data/tmp', { 'x-backup': false })] }, {}, { backup });
+    expect(policiesOf(planned)).toEqual(['shop_data pause @daily']);
+    expect(planned.said).toContain('./data/tmp is part of a larger volume');
+  });
 });

@@ -1,6 +1,14 @@
-import type { BackupRetention, BackupSchedule, ServiceSpec, StateBackups, VolumeBackupPolicy } from '@skep/contracts';
+import type {
+  BackupRetention,
+  BackupSchedule,
+  ServiceSpec,
+  StackBackupPolicy,
+  StateBackups,
+  VolumeBackupPolicy,
+} from '@skep/contracts';
+import { deepEqual } from '../specs/spec-equality.ts';
 import { parseJobSchedule } from '../services/job-schedule.ts';
-import { pinningOf } from '../volumes/local-volumes.ts';
+import { isLocalVolume, pinningOf } from '../volumes/local-volumes.ts';
 import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
 
 export const BACKUP_METHODS = ['stop', 'pause', 'live', 'dump'] as const;
@@ -24,15 +32,57 @@ export function toBackupRetention(counts: Partial<BackupRetention> | undefined):
   return counts === undefined ? DEFAULT_BACKUP_RETENTION : { ...NO_RETENTION, ...counts };
 }
 
+/** The policy of a volume that has no x-backup of its own, or "x-backup: false". */
+export function toDefaultPolicy(
+  volume: string,
+  stack: StackBackupPolicy | undefined,
+  isExcluded = false,
+): VolumeBackupPolicy {
+  return {
+    ...{ volume, method: 'pause', retention: DEFAULT_BACKUP_RETENTION, dumpCommand: [], restoreCommand: [] },
+    ...(stack && { stack }),
+    ...(isExcluded && { excluded: true }),
+  };
+}
+
+/** Whether it only says if the stack's backups cover the volume. Such a policy is no reason to pin or to refuse. */
+export function isDefaultPolicy(policy: VolumeBackupPolicy): boolean {
+  const { volume, stack, excluded = false } = policy;
+  return (excluded || stack !== undefined) && deepEqual(policy, toDefaultPolicy(volume, stack, excluded));
+}
+
+/** The top-level x-backup, unless the volume is left out of it. */
+export function stackPolicyOf(policy: VolumeBackupPolicy | undefined): StackBackupPolicy | undefined {
+  return policy?.excluded === true ? undefined : policy?.stack;
+}
+
+/** The volume's own schedule of verifications, or else its stack's. */
+export function verifyScheduleOf(policy: VolumeBackupPolicy | undefined): BackupSchedule | undefined {
+  return policy?.verification?.schedule ?? stackPolicyOf(policy)?.verifySchedule;
+}
+
+/** Whether the service may store the policy. Any volume can be excluded, but only one with a single copy is saved. */
+export function canHoldPolicy(
+  spec: ServiceSpec,
+  { volume, excluded }: Pick<VolumeBackupPolicy, 'volume' | 'excluded'>,
+): boolean {
+  return spec.task.container.mounts.some(
+    (mount) =>
+      mount.source === volume && (excluded === true ? isLocalVolume(mount) : pinningOf(spec, mount) !== 'ignores'),
+  );
+}
+
 export function checkBackupPolicies(list: ProblemList, spec: ServiceSpec): void {
   const policies = spec.backups?.items ?? [];
   policies.forEach((policy, index) => {
     const path = `backups.items[${index}]`;
     const { volume } = policy;
-    const isPinnable = spec.task.container.mounts.some(
-      (mount) => mount.source === volume && pinningOf(spec, mount) !== 'ignores',
+    list.check(
+      canHoldPolicy(spec, policy),
+      `${path}.volume`,
+      volume,
+      'a volume that the service mounts and that can be pinned',
     );
-    list.check(isPinnable, `${path}.volume`, volume, 'a volume that the service mounts and that can be pinned');
     const isFirst = policies.findIndex((other) => other.volume === volume) === index;
     list.check(isFirst, `${path}.volume`, volume, 'one backup policy for each volume');
     checkBackupPolicy(list, `${path}.`, policy);
@@ -57,6 +107,7 @@ function checkBackupPolicy(list: ProblemList, prefix: string, policy: VolumeBack
   const { method, schedule, retention, database, dumpCommand, restoreCommand, verification } = policy;
   if (schedule !== undefined) checkBackupSchedule(list, `${prefix}schedule`, schedule);
   checkBackupRetention(list, `${prefix}retention`, retention);
+  if (policy.stack !== undefined) checkStackPolicy(list, `${prefix}stack.`, policy.stack);
   if (database !== undefined) {
     list.check(isBackupDatabase(database), `${prefix}database`, database, `one of ${BACKUP_DATABASES.join(', ')}`);
     const isAlone = dumpCommand.length + restoreCommand.length === 0;
@@ -72,6 +123,14 @@ function checkBackupPolicy(list: ProblemList, prefix: string, policy: VolumeBack
     const isValid = words[0] !== '' && !words.some((word) => word.includes('\0'));
     list.check(isValid, `${prefix}${field}`, '', 'a program and its arguments, without NUL characters');
   }
+}
+
+function checkStackPolicy(list: ProblemList, prefix: string, policy: StackBackupPolicy): void {
+  for (const field of ['schedule', 'verifySchedule'] as const) {
+    const schedule = policy[field];
+    if (schedule !== undefined) checkBackupSchedule(list, `${prefix}${field}`, schedule);
+  }
+  checkBackupRetention(list, `${prefix}retention`, policy.retention);
 }
 
 function checkBackupSchedule(list: ProblemList, path: string, schedule: BackupSchedule): void {

@@ -1,7 +1,8 @@
 // A backup policy is stored with one of the services that mount its volume, but it belongs to the volume. A rollback
 // therefore takes the services from the past and the policies from the present.
-import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { pinningOf } from '../volumes/local-volumes.ts';
+import type { ServiceSpec, StackBackupPolicy, VolumeBackupPolicy } from '@skep/contracts';
+import { isWrittenByReplicas, pinningOf } from '../volumes/local-volumes.ts';
+import { canHoldPolicy, toDefaultPolicy } from './backup-policy.ts';
 
 /** A policy, and the service that it is stored with. */
 export interface HeldPolicy {
@@ -19,7 +20,8 @@ export function policyAmong(specs: readonly ServiceSpec[], volume: string): Held
 
 /**
  * The specs that a rollback restores, with the latest policy of each volume in place of the recorded one. `states` are
- * the services as they are and were, newest first. The first state in which a volume is mounted decides.
+ * the services as they are and were, newest first. The first state in which a volume is mounted decides. The first
+ * with data decides the stack's policy, which also covers the volumes that return.
  */
 export function withLatestPolicies(
   restored: readonly ServiceSpec[],
@@ -27,12 +29,30 @@ export function withLatestPolicies(
   adapt: (held: HeldPolicy, heir: ServiceSpec) => VolumeBackupPolicy | undefined = ({ policy }) => policy,
 ): readonly ServiceSpec[] {
   const all = [...states, restored];
-  const volumes = new Set(all.flat().flatMap(({ backups }) => backups?.items.map(({ volume }) => volume) ?? []));
+  const policiesOf = (spec: ServiceSpec): readonly VolumeBackupPolicy[] => spec.backups?.items ?? [];
+  const heldBy = (spec: ServiceSpec): readonly VolumeBackupPolicy[] =>
+    policiesOf(spec).filter((one) => canHoldPolicy(spec, one));
+  const latest = all.find((specs) => specs.some((spec) => heldBy(spec).length + pinnedVolumesOf(spec).length > 0));
+  const stack = latest?.flatMap(heldBy).find((one) => one.stack !== undefined)?.stack;
+  const volumes = new Set([
+    ...all
+      .flat()
+      .flatMap(policiesOf)
+      .map(({ volume }) => volume),
+    ...restored.flatMap(pinnedVolumesOf),
+  ]);
   const inherited = new Map<ServiceSpec, readonly VolumeBackupPolicy[]>();
   for (const volume of volumes) {
-    const held = policyAmong(all.find((specs) => specs.some((spec) => canHold(spec, volume))) ?? [], volume);
+    const mounts = (spec: ServiceSpec): boolean =>
+      canHoldPolicy(spec, policyAmong([spec], volume)?.policy ?? { volume });
+    const state = all.find((specs) => specs.some(mounts));
+    const writer = state === latest ? undefined : restored.find((spec) => pinnedVolumesOf(spec).includes(volume));
+    const held =
+      policyAmong(state ?? [], volume) ??
+      (stack && writer && { holder: writer, policy: toDefaultPolicy(volume, stack) });
     const heir = held && chooseHeir(restored, held);
-    const policy = heir && adapt(held, heir);
+    const adapted = heir && adapt(held, heir);
+    const policy = adapted && withStackPolicy(adapted, stack);
     if (heir !== undefined && policy !== undefined) inherited.set(heir, [...(inherited.get(heir) ?? []), policy]);
   }
   return restored.map((spec) => withPolicies(spec, inherited.get(spec) ?? [], states[0] ?? []));
@@ -73,11 +93,9 @@ function withPolicies(
 }
 
 /** The same service if possible. Otherwise the one that had the volume's policy then, or the likeliest server. */
-function chooseHeir(
-  restored: readonly ServiceSpec[],
-  { holder, policy: { volume } }: HeldPolicy,
-): ServiceSpec | undefined {
-  const users = restored.filter((spec) => canHold(spec, volume));
+function chooseHeir(restored: readonly ServiceSpec[], { holder, policy }: HeldPolicy): ServiceSpec | undefined {
+  const { volume } = policy;
+  const users = restored.filter((spec) => canHoldPolicy(spec, policy));
   const writers = users.filter(({ task }) =>
     task.container.mounts.some((one) => one.source === volume && !one.readOnly),
   );
@@ -91,6 +109,19 @@ function chooseHeir(
   );
 }
 
-function canHold(spec: ServiceSpec, volume: string): boolean {
-  return spec.task.container.mounts.some((mount) => mount.source === volume && pinningOf(spec, mount) !== 'ignores');
+/** A policy stays even if nothing else is in it, or the one that the volume's pin has stored would come into force. */
+function withStackPolicy(
+  { stack: _, ...policy }: VolumeBackupPolicy,
+  stack: StackBackupPolicy | undefined,
+): VolumeBackupPolicy {
+  return { ...policy, ...(stack && { stack }) };
+}
+
+/** The sources of the named volumes that a deploy of the service pins. */
+export function pinnedVolumesOf(spec: ServiceSpec): readonly string[] {
+  return spec.task.container.mounts
+    .filter(
+      (mount) => mount.type === 'volume' && (pinningOf(spec, mount) === 'claims' || isWrittenByReplicas(spec, mount)),
+    )
+    .map(({ source }) => source);
 }

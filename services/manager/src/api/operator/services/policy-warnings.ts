@@ -1,6 +1,6 @@
 // What a change of services takes away from their volumes' backup policies.
 import type { Service, VolumeBackupPolicy } from '@skep/contracts';
-import { policyAmong, RETENTION_PERIODS, stackOfSpec } from '@skep/objects';
+import { policyAmong, RETENTION_PERIODS, stackOfSpec, stackPolicyOf, verifyScheduleOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { sourceOf } from '../../../volumes/backups/stored-policies.ts';
 import {
@@ -28,9 +28,10 @@ export function policyWarnings(
   });
   const successorOf = ({ volume }: VolumeBackupPolicy): VolumeBackupPolicy | undefined =>
     policyAmong(specs, volume)?.policy ?? inherited.find((one) => one.volume === volume);
-  return policies
+  const losses = policies
     .filter(({ volume }) => whyForeignPolicy(view, before, volume) === undefined)
     .flatMap((policy) => lossesOf(policy, successorOf(policy)));
+  return [...new Set(losses)];
 }
 
 /** About the policies that only the service's volumes have before the change. */
@@ -44,23 +45,29 @@ export function storedPolicyWarnings(before: StoreView, after: StoreView, servic
 
 function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefined): readonly string[] {
   const subject = `Volume "${before.volume}"`;
+  const [had, has] = [stackPolicyOf(before), stackPolicyOf(after)];
   const losses: string[] = [];
   if (before.schedule !== undefined && after?.schedule === undefined) {
-    losses.push(
-      `${subject} loses its backup schedule "${before.schedule.cron}". Retention now runs after every backup.`,
-    );
+    const effect = has?.schedule ? "It is saved on the stack's schedule." : 'Retention now runs after every backup.';
+    losses.push(`${subject} loses its backup schedule "${before.schedule.cron}". ${effect}`);
   }
-  if (before.verification?.schedule !== undefined && after?.verification?.schedule === undefined) {
-    losses.push(`${subject} loses its verification schedule "${before.verification.schedule.cron}".`);
+  if (had?.schedule !== undefined && has?.schedule === undefined) {
+    losses.push(`${subject} loses the stack's backup schedule "${had.schedule.cron}".`);
   }
+  const verified = verifyScheduleOf(before);
+  if (verified !== undefined && verifyScheduleOf(after) === undefined) {
+    losses.push(`${subject} loses its verification schedule "${verified.cron}".`);
+  }
+  return [...losses, ...shorteningOf(subject, before, after), ...shorteningOf('The stack', had, has)];
+}
+
+type Retaining = Pick<VolumeBackupPolicy, 'retention'> | undefined;
+
+function shorteningOf(subject: string, before: Retaining, after: Retaining): readonly string[] {
   const shorter = RETENTION_PERIODS.flatMap((period) => {
-    const [from, to] = [before.retention[period], after?.retention[period] ?? Infinity];
+    const [from, to] = [before?.retention[period] ?? 0, after?.retention[period] ?? Infinity];
     return to < from ? `${period} from ${from} to ${to}` : [];
   });
-  if (shorter.length > 0) {
-    losses.push(
-      `${subject} gets a shorter retention (${shorter.join(', ')}), so its next backup may delete older ones.`,
-    );
-  }
-  return losses;
+  if (shorter.length === 0) return [];
+  return [`${subject} gets a shorter retention (${shorter.join(', ')}), so its next backup may delete older ones.`];
 }

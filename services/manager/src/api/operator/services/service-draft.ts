@@ -10,7 +10,10 @@ import {
   routesOf,
   runsOnce,
   validateServiceSpec,
+  canHoldPolicy,
+  isDefaultPolicy,
   withDeferredPins,
+  withoutPolicies,
   withKeptProjectMounts,
   withRequestedErrorRatio,
   withRequestedIsolation,
@@ -93,7 +96,7 @@ export function prepareSpec(
   const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
   const pinned = isRestored
     ? withRestoredImage(prepared)
-    : withDeferredPins(withCheckedImage(view, prepared, before, principal), stored);
+    : withDeferredPinsAndPolicies(withCheckedImage(view, prepared, before, principal), stored);
   refuseOversizedService(view, pinned, serviceId);
   // This default alone is no reason to update a service that an earlier release has stored.
   return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(pinned);
@@ -113,11 +116,25 @@ export function withCheckedImage(
   return pinned;
 }
 
+/** A default policy asks for no pin, so it waits with that of its host path. */
+function withDeferredPinsAndPolicies(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  const policies = spec.backups?.items ?? [];
+  if (!policies.some(isDefaultPolicy)) return withDeferredPins(spec, stored);
+  const deferred = withDeferredPins(
+    { ...spec, backups: { items: policies.filter((one) => !isDefaultPolicy(one)) } },
+    stored,
+  );
+  const items = policies.filter((one) => canHoldPolicy(deferred, one));
+  return items.length === 0 ? withoutPolicies(deferred) : { ...deferred, backups: { items } };
+}
+
 /** Adds what the service has, and the update leaves out. */
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
-  if (!isUpgraded(view.cluster()) && given.backups?.items.some(({ database }) => database !== undefined)) {
-    throw new RpcError('failed-precondition', 'x-backup: database needs an upgrade of every manager first.');
+  for (const { database, stack, excluded } of isUpgraded(view.cluster()) ? [] : (given.backups?.items ?? [])) {
+    const keys = { 'x-backup: database': database, 'A top-level x-backup': stack, '"x-backup: false"': excluded };
+    const [key] = Object.entries(keys).find(([, value]) => value !== undefined) ?? [];
+    if (key !== undefined) throw new RpcError('failed-precondition', `${key} needs an upgrade of every manager first.`);
   }
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
 }

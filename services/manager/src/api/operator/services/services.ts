@@ -290,7 +290,10 @@ function warningsOf(
 /** Names the volumes that have a backup policy while the cluster has no repository. */
 export function repositoryWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
   const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
-  return unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`);
+  const subjects = unsaved
+    .filter((policy) => policy.excluded !== true)
+    .map(({ volume, stack }) => (stack === undefined ? `The volume "${volume}"` : 'The stack'));
+  return [...new Set(subjects)].map((subject) => `${subject} cannot be backed up. ${NO_BACKUP_REPOSITORY}`);
 }
 
 function withoutFinishedUpdate(service: Service): Service {

@@ -1,7 +1,8 @@
 // What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
-import type { Mount, Service, ServiceSpec } from '@skep/contracts';
+import type { Mount, Service, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
 import {
   deepEqual,
+  isDefaultPolicy,
   isLocalVolume,
   isOnNodeDisk,
   pinningOf,
@@ -39,9 +40,8 @@ export function refuseVolumeHazards(view: StoreView, service: Service, file?: St
   refuseStepOnCopies(view, service);
   const stored = view.get('service', service.id)?.spec.backups?.items ?? [];
   for (const policy of service.spec.backups?.items ?? []) {
-    const why = stored.some((one) => deepEqual(one, policy))
-      ? undefined
-      : whyForeignPolicy(view, service, policy.volume);
+    const isAccepted = isDefaultPolicy(policy) || stored.some((one) => deepEqual(ownPartOf(one), ownPartOf(policy)));
+    const why = isAccepted ? undefined : whyForeignPolicy(view, service, policy.volume);
     if (why === undefined) continue;
     throw new RpcError(
       'failed-precondition',
@@ -107,9 +107,13 @@ export function computeVolumeChangeWarnings(
 
 /** The stored policies of a service that count for nothing. */
 export function foreignPolicyWarnings(view: StoreView, service: Service): readonly string[] {
-  return (service.spec.backups?.items ?? []).flatMap(({ volume }) => {
-    const why = whyForeignPolicy(view, service, volume);
-    return why === undefined ? [] : `Its backup policy for volume "${volume}" is ignored, because the volume ${why}.`;
+  return (service.spec.backups?.items ?? []).flatMap((policy) => {
+    const { volume, excluded } = policy;
+    const why = excluded === true ? undefined : whyForeignPolicy(view, service, volume);
+    if (why === undefined) return [];
+    return isDefaultPolicy(policy)
+      ? `Volume "${volume}" is left out of the stack's backups, because it ${why}. If that is intended, set "x-backup: false".`
+      : `Its backup policy for volume "${volume}" is ignored, because the volume ${why}.`;
   });
 }
 
@@ -118,10 +122,24 @@ export function keptPolicyWarnings(
   recorded: readonly ServiceSpec[],
   restored: readonly ServiceSpec[],
 ): readonly string[] {
-  const volumes = [...recorded, ...restored].flatMap(({ backups }) => backups?.items.map(({ volume }) => volume) ?? []);
-  return [...new Set(volumes)]
-    .filter((volume) => !deepEqual(policyAmong(recorded, volume)?.policy, policyAmong(restored, volume)?.policy))
-    .map((volume) => `The backup policy of volume "${volume}" is not rolled back. To change it, deploy "x-backup".`);
+  const policiesOf = (specs: readonly ServiceSpec[]): readonly VolumeBackupPolicy[] =>
+    specs.flatMap(({ backups }) => backups?.items ?? []);
+  const differs = (read: (specs: readonly ServiceSpec[]) => unknown): boolean =>
+    !deepEqual(read(recorded), read(restored));
+  const volumes = [...new Set(policiesOf([...recorded, ...restored]).map(({ volume }) => volume))];
+  return [
+    ...(differs((specs) => policiesOf(specs).find(({ stack }) => stack)?.stack) ? ['the stack'] : []),
+    ...volumes
+      .filter((one) => differs((specs) => ownPartOf(policyAmong(specs, one)?.policy)))
+      .map((one) => `volume "${one}"`),
+  ].map((subject) => `The backup policy of ${subject} is not rolled back. To change it, deploy "x-backup".`);
+}
+
+/** What comes from the volume's own x-backup. */
+function ownPartOf(policy: VolumeBackupPolicy | undefined): VolumeBackupPolicy | undefined {
+  if (policy === undefined || (isDefaultPolicy(policy) && policy.excluded !== true)) return undefined;
+  const { stack: _, ...own } = policy;
+  return own;
 }
 
 export function toSentences(warnings: readonly ServiceWarning[]): readonly string[] {
