@@ -10,9 +10,7 @@ import type { Connection } from '../../client/connection.ts';
 import { listServices, listVolumes, READ } from '../../client/listing.ts';
 import { renderTable } from '../../output/formatting/table.ts';
 import { describeLastBackup, placeOfCopy } from '../../output/volumes/local-volume-description.ts';
-
-/** An engine deletes a volume's files before it answers. */
-const COPY_REMOVAL = { deadlineMs: 10 * 60_000 } as const;
+import { COPY_REMOVAL, noteKeptFiles, usersOf } from '../volume/local-removal.ts';
 
 export interface StackVolumes {
   /** The local volumes and the cluster volumes that the stacks have created. */
@@ -62,12 +60,9 @@ export function namesOf({ local, cluster }: StackVolumes): readonly string[] {
 
 /** Throws CliError if a volume would still be in use once the stacks are gone. */
 export function refuseOtherUsers({ local, services: own }: StackVolumes): void {
-  const lines = local.flatMap(({ name, services, containers }) => {
-    const users = [
-      ...services.filter((one) => !own.has(one)).map((one) => `service ${one}`),
-      ...containers.map((one) => `container ${one}`),
-    ];
-    return users.length === 0 ? [] : escapeLine(`Volume "${name}" is also mounted by ${users.join(', ')}.`);
+  const lines = local.flatMap((volume) => {
+    const users = usersOf(volume, own);
+    return users.length === 0 ? [] : escapeLine(`Volume "${volume.name}" is also mounted by ${users.join(', ')}.`);
   });
   if (lines.length === 0) return;
   const remedy = 'Nothing was removed. Remove those users or their mounts first, or leave out --volumes.';
@@ -87,10 +82,7 @@ export function printLoss({ local, cluster }: StackVolumes, terminal: Terminal):
   const others = cluster.map(({ spec }) => [spec.annotations.name, '-', '-', 'in a cluster volume']);
   printLine(terminal.err, 'These volumes are deleted with all of their copies. Their backups stay.');
   terminal.err.write(renderTable(['VOLUME', 'KEY', 'LAST BACKUP', 'DATA'], [...rows, ...others]));
-  for (const volume of local) {
-    const path = hostPathOf(volume);
-    if (path !== undefined) printLine(terminal.err, `The files in ${path} stay on node ${volume.hostname}.`);
-  }
+  for (const volume of local) noteKeptFiles(volume, terminal);
 }
 
 /** A volume that is refused does not keep the others, but fails the command. */

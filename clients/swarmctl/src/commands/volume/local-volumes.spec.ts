@@ -60,16 +60,16 @@ describe('local volumes', () => {
   it('give an empty table its columns', async () => {
     manager.operations.listVolumes = async () => ({ volumes: [], nextPageToken: '' });
     list();
-    expect((await swarmctl('volume', 'ls')).out).toMatch(/^NAME +NODE +STATE.*\n$/);
+    expect((await swarmctl('volume', 'ls')).out).toMatch(/^NAME +KEY +NODE +STATE.*\n$/);
   });
 
   it('are in the table and in --quiet, and reach --format only with --local', async () => {
     const { out } = await swarmctl('volume', 'ls');
     expect(out).toMatch(
-      /^ID +NAME.*\n.* data .*\n\nNAME +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
+      /^ID +NAME.*\n.* data .*\n\nNAME +KEY +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
     );
     expect(out).toMatch(
-      /\ndb +w1 +pinned +2KiB +pg +w2 +5 seconds ago +- +never\nlost +w1 +missing +- +pg +- +never +- +never\n$/,
+      /\ndb +- +w1 +pinned +2KiB +pg +w2 +5 seconds ago +- +never\nlost +- +w1 +missing +- +pg +- +never +- +never\n$/,
     );
     expect((await swarmctl('volume', 'ls', '-q')).out).toBe(`${aVolume().id}\ndb\nlost\n`);
     expect((await swarmctl('volume', 'ls', '--format', '{{.Name}}')).out).toBe('data\n');
@@ -183,5 +183,85 @@ describe('local volumes', () => {
         'warning: service web: each node has its own copy.\n',
       );
     }
+  });
+});
+
+describe("in a project's folder", () => {
+  const own = (name, key, stack = 'shop') => ({ ...DB, name, key, stack, copies: [], services: [] });
+  const inShop = (...words) =>
+    runCommandLine(['volume', ...words], {
+      environment: { SKEP_HOST: manager.address, COMPOSE_PROJECT_NAME: 'shop', HOME: '/home/a' },
+    });
+  const VOLUMES = [
+    own('shop_pgdata', 'pgdata'),
+    own('shop_db-1', './db'),
+    own('shop_home', '~/up'),
+    own('blog_pgdata', 'pgdata', 'blog'),
+    own('blog_logs', 'logs', 'blog'),
+  ];
+  let asked;
+  const refuse = (request) => {
+    asked.push(request);
+    throw new RpcError('failed-precondition', 'Not now.');
+  };
+  beforeEach(() => {
+    asked = [];
+    list(...VOLUMES);
+    for (const method of ['releaseVolume', 'adoptVolume', 'removeLocalVolume', 'removeVolumeCopy'])
+      manager.volumePins[method] = refuse;
+    for (const method of ['backUpVolume', 'listVolumeBackups', 'verifyVolume', 'restoreVolume', 'undoVolumeRestore'])
+      manager.backups[method] = refuse;
+    for (const method of ['moveVolume', 'cancelVolumeOperation', 'listVolumeOperations'])
+      manager.volumeOperations[method] = refuse;
+  });
+
+  it.each([
+    ['pgdata', 'shop_pgdata'],
+    ['./db', 'shop_db-1'],
+    ['db/', 'shop_db-1'],
+    ['db', 'shop_db-1'],
+    ['/home/a/up', 'shop_home'],
+    ['logs', 'logs'],
+  ])('%s means %s', async (text, name) => {
+    await inShop('release', text);
+    expect(asked).toMatchObject([{ name }]);
+  });
+
+  it.each([
+    ...['release', 'rm --yes', 'rm --node w2', 'cancel', 'backup', 'restore', 'restore --undo'].map((words) => [
+      `${words} ./db`,
+      true,
+    ]),
+    ['adopt ./db w2', true],
+    ['move ./db w2', true],
+    ['backups ./db', false],
+    ['verify ./db', false],
+  ])('volume %s takes a path, and says which volume it changes', async (words, says) => {
+    const { err } = await inShop(...words.split(' '));
+    expect(asked).toMatchObject([{ name: 'shop_db-1' }]);
+    expect(err.includes('./db is the volume shop_db-1 of stack shop.')).toBe(says);
+  });
+
+  it('--from takes a key, and ls and inspect show it', async () => {
+    await inShop('restore', '--from', 'pgdata', 'check');
+    expect(asked).toMatchObject([{ name: 'check', source: 'shop_pgdata' }]);
+    expect((await inShop('ls')).out).toMatch(/\nshop_db-1 +\.\/db +w1/);
+    expect((await inShop('inspect', '--pretty', 'db')).out).toMatch(/Key: +\.\/db/);
+  });
+
+  it('a local or cluster volume with the typed name wins, and elsewhere a key means nothing', async () => {
+    await swarmctl('volume', 'release', 'pgdata');
+    list(...VOLUMES, DB, own('shop_data', 'data'));
+    await inShop('release', 'db');
+    manager.operations.getVolume = async () => ({ volume: aVolume(), users: [] });
+    await inShop('release', 'data');
+    expect(asked.map(({ name }) => name)).toEqual(['pgdata', 'db', 'data']);
+  });
+
+  it('an unknown path or a key of two volumes changes nothing', async () => {
+    list(...VOLUMES, own('named', 'pgdata'));
+    expect((await inShop('rm', '--yes', './bd')).err).toContain('The stack shop has no volume "./bd"');
+    expect((await inShop('rm', '--yes', 'pgdata')).err).toContain('Did you mean shop_pgdata or named?');
+    expect(asked).toEqual([]);
   });
 });

@@ -12,6 +12,7 @@ import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../
 import { describeSnapshot, formatTime, snapshotListing } from '../../output/volumes/volume-snapshots.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
+import { resolveVolume, VOLUME_ARGUMENT } from './volume-reference.ts';
 
 interface WaitFlags {
   readonly detach?: boolean;
@@ -29,7 +30,7 @@ function addBackup(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('backup')
     .description("Back up a pinned volume to the cluster's repository, and print the snapshot's ID")
-    .argument('<volume>', 'Volume name')
+    .argument('<volume>', VOLUME_ARGUMENT)
     .option('--method <method>', "stop, pause, live or dump (default: that of the volume's x-backup, or pause)")
     .option('--allow-empty', 'Accept an empty volume although the previous backup had data')
     .option('-d, --detach', 'Exit without waiting for the backup')
@@ -45,11 +46,12 @@ Examples:
   swarmctl volume backup notes_db
   swarmctl volume backup --method live notes_uploads`,
   );
-  command.action(async (name: string, flags: WaitFlags & Readonly<Record<string, unknown>>) => {
+  command.action(async (given: string, flags: WaitFlags & Readonly<Record<string, unknown>>) => {
     const method = new FlagReader(flags, 'create').choice('method', BACKUP_METHODS);
-    const request = { name, ...present('method', method), allowEmpty: flags['allowEmpty'] === true };
+    const request = { ...present('method', method), allowEmpty: flags['allowEmpty'] === true };
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { operation, warnings } = await connection.backups.backUpVolume(request, READ);
+      const name = await resolveVolume(connection, given, terminal, 'change');
+      const { operation, warnings } = await connection.backups.backUpVolume({ ...request, name }, READ);
       warn(terminal, ...warnings);
       if (flags.detach === true) return;
       const ended = await followOperation(connection, operation, terminal, flags);
@@ -63,14 +65,15 @@ function addList(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('backups')
     .description("List a volume's backups in the repository, and its failures since the last one")
-    .argument('[volume]', 'Volume name (default: all volumes)')
+    .argument('[volume]', `${VOLUME_ARGUMENT} (default: all volumes)`)
     .option('--format <format>', LIST_FORMATS)
     .option('-q, --quiet', 'Only display IDs');
   addHostFlag(command);
-  command.action(async (name: string | undefined, flags: ListFlags) => {
+  command.action(async (given: string | undefined, flags: ListFlags) => {
     checkListFormat(flags);
-    await withConnection(addressFor(command, terminal), async ({ backups }) => {
-      const { snapshots, failures } = await backups.listVolumeBackups({ name: name ?? '' }, REPOSITORY_CALL);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given ?? '', terminal, 'read');
+      const { snapshots, failures } = await connection.backups.listVolumeBackups({ name }, REPOSITORY_CALL);
       printListing(terminal.out, flags, snapshotListing(snapshots));
       warn(
         terminal,
@@ -84,7 +87,7 @@ function addVerify(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('verify')
     .description('Prove a backup by starting a copy of its service from it; the live service is not touched')
-    .argument('<volume>', 'Volume name')
+    .argument('<volume>', VOLUME_ARGUMENT)
     .option('--snapshot <id>', 'Backup to verify (default: the latest)')
     .option('-d, --detach', 'Exit without waiting for the verification')
     .option('-q, --quiet', 'Do not show progress');
@@ -99,11 +102,12 @@ Examples:
   swarmctl volume verify notes_db
   swarmctl volume verify --snapshot 4f1c9a02 notes_db`,
   );
-  command.action(async (name: string, flags: WaitFlags & { readonly snapshot?: string }) => {
+  command.action(async (given: string, flags: WaitFlags & { readonly snapshot?: string }) => {
     if (flags.snapshot === '')
       throw new CliError('usage', 'The value of --snapshot is empty. Give one, or omit the flag.');
-    const request = { name, snapshot: flags.snapshot ?? '' };
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given, terminal, 'read');
+      const request = { name, snapshot: flags.snapshot ?? '' };
       const { operation, snapshot } = await connection.backups.verifyVolume(request, REPOSITORY_CALL);
       printLine(terminal.err, `Verifying ${describeSnapshot(snapshot, terminal.now())}.`);
       const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);

@@ -9,6 +9,7 @@ import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
 import { describeLocalVolume } from '../../output/volumes/local-volume-description.ts';
 import { describeVolume } from '../../output/volumes/volume-description.ts';
+import { resolveVolumes, VOLUMES_ARGUMENT } from './volume-reference.ts';
 
 const HELP = `
 A name means the cluster volume if there is one, and otherwise the local volume. --format finds local volumes only with
@@ -19,14 +20,15 @@ export function addVolumeInspect(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('inspect')
     .description('Show details of volumes, their attachments or copies, and their users')
-    .argument('<volume...>', 'Names or IDs')
+    .argument('<volume...>', VOLUMES_ARGUMENT)
     .option('--local', 'Look for local volumes only');
   addInspectFlags(command);
   addHostFlag(command);
   command.addHelpText('after', HELP);
-  command.action(async (references: readonly string[], flags: InspectFlags & { readonly local?: boolean }) => {
+  command.action(async (given: readonly string[], flags: InspectFlags & { readonly local?: boolean }) => {
     const { format = 'json', local = false } = flags;
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const references = await resolveVolumes(connection, given, terminal, wantsStale(command) ? 'stale' : 'read');
       const { control } = connection;
       const nameOf = nodeNamer(local ? [] : (await listNodes(control)).nodes);
       const fallsBack = command.getOptionValueSource('format') === 'default';

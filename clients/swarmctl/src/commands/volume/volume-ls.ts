@@ -39,7 +39,8 @@ const LOCAL_FILTERS = {
 const HELP = `
 The table and --quiet show cluster volumes and local volumes. The two kinds have different fields, so --format lists
 cluster volumes only, or local volumes only with --local. The filter node= selects the local volumes that are pinned to
-a node or have a copy there.`;
+a node or have a copy there. KEY is what a stack's Compose file calls the volume. In the project's folder, the other
+volume commands accept it in place of the name.`;
 
 /** `swarmctl volume ls` */
 export function addVolumeLs(parent: Command, terminal: Terminal): void {

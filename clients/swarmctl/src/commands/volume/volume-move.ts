@@ -12,6 +12,7 @@ import {
   mustBeHealthy,
   nounOf,
 } from '../../wait/volume-operation.ts';
+import { resolveVolume, VOLUME_ARGUMENT } from './volume-reference.ts';
 
 interface WaitFlags {
   readonly detach?: boolean;
@@ -29,7 +30,7 @@ function addMove(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('move')
     .description('Move a pinned volume and its tasks to another node; the old copy is kept')
-    .argument('<volume>', 'Volume name')
+    .argument('<volume>', VOLUME_ARGUMENT)
     .argument('<node>', 'Node hostname or ID')
     .option('-d, --detach', 'Exit without waiting for the move')
     .option('-q, --quiet', 'Do not show progress');
@@ -44,9 +45,10 @@ Exits with 3 if the data has moved, but a service is not healthy.
 Examples:
   swarmctl volume move notes_db worker-2`,
   );
-  command.action(async (name: string, node: string, flags: WaitFlags) => {
+  command.action(async (given: string, node: string, flags: WaitFlags) => {
     if (node === '') throw new CliError('usage', 'No node was specified. Give its hostname or ID.');
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given, terminal, 'change');
       const { operation, warnings } = await connection.volumeOperations.moveVolume({ name, node }, READ);
       warn(terminal, ...(warnings?.items ?? []));
       const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);
@@ -60,11 +62,12 @@ function addWait(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('wait')
     .description("Wait for a volume's latest move, backup, restore or verification, and fail unless it succeeded")
-    .argument('<volume>', 'Volume name')
+    .argument('<volume>', VOLUME_ARGUMENT)
     .option('-q, --quiet', 'Do not show progress');
   addHostFlag(command);
-  command.action(async (name: string, flags: WaitFlags) => {
+  command.action(async (given: string, flags: WaitFlags) => {
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given, terminal, 'read');
       const ended = await followOperation(connection, await latestOperation(connection, name), terminal, flags);
       printLine(terminal.out, name);
       mustBeHealthy(ended);
@@ -76,10 +79,11 @@ function addCancel(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('cancel')
     .description("Cancel a volume's move, backup, restore or verification; its data stays as it was")
-    .argument('<volume>', 'Volume name');
+    .argument('<volume>', VOLUME_ARGUMENT);
   addHostFlag(command);
-  command.action(async (name: string) => {
+  command.action(async (given: string) => {
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given, terminal, 'change');
       const { operation } = await connection.volumeOperations.cancelVolumeOperation({ name }, READ);
       const ended = await awaitOperation(connection, operation, terminal, { quiet: true });
       if (ended.state === 'succeeded') {

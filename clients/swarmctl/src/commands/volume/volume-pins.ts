@@ -5,6 +5,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
+import { resolveVolume, VOLUME_ARGUMENT } from './volume-reference.ts';
 
 const ADOPT_HELP = `
 A machine that leaves and joins again is a new node. --all adopts every volume that is pinned to a removed or down node
@@ -19,11 +20,12 @@ export function addVolumeRelease(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('release')
     .description("Give up a local volume's data, so that its next task starts empty; deletes nothing")
-    .argument('<volume>', 'Name');
+    .argument('<volume>', VOLUME_ARGUMENT);
   addHostFlag(command);
-  command.action(async (name: string) => {
-    await withConnection(addressFor(command, terminal), async ({ volumePins }) => {
-      const { formerHostname } = await volumePins.releaseVolume({ name }, READ);
+  command.action(async (given: string) => {
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const name = await resolveVolume(connection, given, terminal, 'change');
+      const { formerHostname } = await connection.volumePins.releaseVolume({ name }, READ);
       const outcome = formerHostname === '' ? 'was already released' : `was released from node ${formerHostname}`;
       printLine(terminal.out, `Volume ${name} ${outcome}. Its next task starts empty, on a node that has no copy.`);
       printLine(terminal.out, `Nothing was deleted. To use a copy again, run "swarmctl volume adopt ${name} NODE".`);
@@ -37,7 +39,7 @@ export function addVolumeAdopt(parent: Command, terminal: Terminal): void {
     .command('adopt')
     .description("Pin a local volume to a node's existing copy")
     .usage('[flags] VOLUME NODE | --all NODE')
-    .argument('[volume]', 'Name')
+    .argument('[volume]', VOLUME_ARGUMENT)
     .argument('[node]', 'Hostname or ID')
     .option('--all <node>', 'Adopt the volumes that this machine had before it joined again');
   addHostFlag(command);
@@ -48,7 +50,10 @@ export function addVolumeAdopt(parent: Command, terminal: Terminal): void {
       throw new CliError('usage', 'Specify a volume and a node, or --all NODE.');
     }
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const names = volume === undefined ? await formerVolumesOf(connection, node) : [volume];
+      const names =
+        volume === undefined
+          ? await formerVolumesOf(connection, node)
+          : [await resolveVolume(connection, volume, terminal, 'change')];
       if (names.length === 0)
         printLine(terminal.err, `No volume is pinned to an earlier node with the name of ${node}.`);
       await forEachObject(names, async (name) => {

@@ -10,6 +10,7 @@ import { describeSnapshot, describeTime } from '../../output/volumes/volume-snap
 import { followOperation, mustBeHealthy } from '../../wait/volume-operation.ts';
 import { fetchFiles } from './fetch-files.ts';
 import { restoreLostNode } from './lost-node.ts';
+import { resolveVolumes, VOLUME_ARGUMENT } from './volume-reference.ts';
 
 interface RestoreFlags {
   readonly node?: string;
@@ -68,7 +69,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     .command('restore')
     .description('Restore a volume from a backup; its present data is kept as another volume')
     .usage('[flags] VOLUME | --lost-node NODE')
-    .argument('[volume]', 'Volume name; it need not exist')
+    .argument('[volume]', `${VOLUME_ARGUMENT}; it need not exist`)
     .option('--node <node>', "Node to restore on (default: the volume's node, or another if that is unavailable)")
     .option('--snapshot <id>', 'Backup to restore (default: the latest)')
     .option('--from <volume>', 'Restore a backup of another volume')
@@ -84,12 +85,13 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
   command.addHelpText('after', HELP);
   command.action(async (given: string | undefined, flags: RestoreFlags) => {
     checkFlags(given, flags);
-    const name = given ?? '';
     const { lostNode, path, output = '', snapshot = '' } = flags;
     await withConnection(addressFor(command, terminal), async (connection) => {
       if (lostNode !== undefined) return restoreLostNode(connection, lostNode, flags, terminal);
+      const use = path === undefined ? 'change' : 'read';
+      const [name = '', from = ''] = await resolveVolumes(connection, [given ?? '', flags.from ?? ''], terminal, use);
       if (path !== undefined) return fetchFiles(connection, { name, snapshot, path }, output, terminal);
-      const { operation, warnings: shown } = await start(connection, name, flags, terminal);
+      const { operation, warnings: shown } = await start(connection, name, { ...flags, from }, terminal);
       const latest =
         flags.detach === true ? operation : await followOperation(connection, operation, terminal, { ...flags, shown });
       printLine(terminal.out, name);

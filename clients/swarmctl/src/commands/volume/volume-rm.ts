@@ -1,6 +1,6 @@
 import type { LocalVolume } from '@skep/contracts';
 import type { Command } from 'commander';
-import { formatCompactBytes, hostPathOf } from '@skep/objects';
+import { formatCompactBytes } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { forEachObject } from '../../cli/each-object.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -9,9 +9,8 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { describeLastBackup, placeOfCopy } from '../../output/volumes/local-volume-description.ts';
-
-/** An engine deletes a volume's files before it answers. */
-const COPY_REMOVAL = { deadlineMs: 10 * 60_000 } as const;
+import { COPY_REMOVAL, noteKeptFiles, usersOf } from './local-removal.ts';
+import { resolveVolumes, VOLUMES_ARGUMENT } from './volume-reference.ts';
 
 const HELP = `
 Examples:
@@ -31,7 +30,7 @@ export function addVolumeRm(parent: Command, terminal: Terminal): void {
     .command('rm')
     .alias('remove')
     .description('Remove unused volumes, or copies of local volumes, and delete their data')
-    .argument('<volume...>', 'Names or IDs')
+    .argument('<volume...>', VOLUMES_ARGUMENT)
     .option('--node <node>', "Remove this node's copy of a local volume")
     .option(
       '-f, --force',
@@ -43,8 +42,8 @@ export function addVolumeRm(parent: Command, terminal: Terminal): void {
   command.addHelpText('after', HELP);
   command.action(async (references: readonly string[], flags: RmFlags) => {
     const { node, force = false } = flags;
-    await withConnection(addressFor(command, terminal), (connection) =>
-      forEachObject(references, async (name) => {
+    await withConnection(addressFor(command, terminal), async (connection) =>
+      forEachObject(await resolveVolumes(connection, references, terminal, 'change'), async (name) => {
         if (node === undefined) await removeVolume(connection, name, flags, terminal);
         else await connection.volumePins.removeVolumeCopy({ name, node, force }, COPY_REMOVAL);
         printLine(terminal.out, name);
@@ -74,16 +73,14 @@ async function removeVolume(
 
 /** Throws CliError unless the volume's data may be deleted. */
 async function confirmRemoval(volume: LocalVolume, { force, yes }: RmFlags, terminal: Terminal): Promise<void> {
-  const { name, services, containers } = volume;
+  const { name } = volume;
   const oneCopy = `To delete one stale copy, run "swarmctl volume rm --node NODE ${name}".`;
   // For a cluster volume, --force keeps the data.
   if (force === true) throw kept(volume, `To delete it with all of its data, leave out --force. ${oneCopy}`);
-  const users = [...services.map((one) => `service ${one}`), ...containers.map((one) => `container ${one}`)];
+  const users = usersOf(volume);
   if (users.length > 0)
     throw kept(volume, `It is mounted by ${users.join(', ')}. Remove the users or their mounts first.`);
-  const path = hostPathOf(volume);
-  if (path !== undefined) return printLine(terminal.err, `The files in ${path} stay on node ${volume.hostname}.`);
-  if (yes === true) return;
+  if (noteKeptFiles(volume, terminal) || yes === true) return;
   const answer = await terminal.ask(escapeLine(`${describeLoss(volume, terminal.now())} Continue? [y/N] `));
   if (answer === undefined) throw kept(volume, `To delete it with all of its data, add --yes. ${oneCopy}`);
   if (!/^y(es)?$/i.test(answer.trim())) throw kept(volume, 'The removal was cancelled.');

@@ -6,6 +6,7 @@ import { renderPairs, renderTable } from '../formatting/table.ts';
 
 export const LOCAL_VOLUME_HEADER = [
   'NAME',
+  'KEY',
   'NODE',
   'STATE',
   'SIZE',
@@ -26,6 +27,7 @@ export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly str
   const stale = copies.filter((copy) => copy.stale).sort((a, b) => Number(b.newer === true) - Number(a.newer === true));
   return [
     name,
+    volume.key ?? '-',
     hostname || someOf(current.map((copy) => copy.hostname)),
     stateOf(volume),
     totalSize(current),
@@ -46,6 +48,7 @@ export function describeLocalVolume(volume: LocalVolume, nowMs: number): string 
     ['State', stateOf(volume)],
     ['Node', volume.hostname],
     ['Stack', volume.stack],
+    ['Key', volume.key],
     ['Driver', volume.driver],
     ['Options', texts(volume.driverOptions)],
     ['Labels', texts(volume.labels)],

@@ -17,6 +17,7 @@ import {
   isOnNodeDisk,
   isNewerThanBackup,
   lastBackupOf,
+  PROJECT_PATH_LABEL,
   replacedCopyOf,
   STACK_LABEL,
   VOLUME_COPY_OF_LABEL,
@@ -27,6 +28,7 @@ import { divergedNodesOf, findNewerCopy, lostCopyOffer, placeOfPin, servicesMoun
 import type { StoreView } from '@skep/store';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { operationOfTemporary } from '../../../volumes/local-volumes/operations/staging.ts';
+import { volumeKeyOf } from '../../../volumes/local-volumes/volume-keys.ts';
 
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
 const SET_ASIDE_NAME = /^(.+)\.(?:before|reverted)-\w{8}$/;
@@ -129,12 +131,16 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     .map(({ service }) => service.spec.annotations.name);
   const policy = policyOf(view, name)?.policy;
   const { atMs: backedUpAtMs, nodeAtMs, verified } = lastBackupOf(view.cluster(), stored);
+  const stack = stored?.stack ?? labels[STACK_LABEL] ?? '';
+  // Only the engine knows the path of a volume without a pin, once its services are gone.
+  const path = stored === undefined ? labels[PROJECT_PATH_LABEL] : undefined;
   return {
     name,
+    ...(stack !== '' && { key: path ?? volumeKeyOf(view, stack, name) }),
     state,
     nodeId: pin?.nodeId ?? '',
     hostname: pin?.nodeId ? placeOfPin(view, pin) : '',
-    stack: stored?.stack ?? labels[STACK_LABEL] ?? '',
+    stack,
     driver: listed?.Driver ?? stored?.definition?.driver ?? '',
     driverOptions: hasRole(caller, 'operator') && isOwn(view, caller, found) ? options : redactOptions(options),
     labels,
