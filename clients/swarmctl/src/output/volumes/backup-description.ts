@@ -1,5 +1,5 @@
 import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { isStateBackupElsewhere, RETENTION_PERIODS } from '@skep/objects';
+import { isDefaultPolicy, isStateBackupElsewhere, RETENTION_PERIODS } from '@skep/objects';
 
 type Pair = readonly [string, string | undefined];
 
@@ -20,12 +20,17 @@ export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
 }
 
 export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
-  return backups?.items
-    .map((one) => {
-      const method = one.database === undefined ? one.method : `${one.method} of ${one.database}`;
-      return `${one.volume}: ${method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`;
-    })
-    .join('; ');
+  return backups?.items.map((one) => `${one.volume}: ${describePolicy(one)}`).join('; ');
+}
+
+function describePolicy(policy: VolumeBackupPolicy): string {
+  const { method, database, schedule, retention, stack, excluded } = policy;
+  const own = isDefaultPolicy(policy) ? '' : `, ${describePlan(schedule, retention)}${describeVerification(policy)}`;
+  const head = `${database === undefined ? method : `${method} of ${database}`}${own}`;
+  if (excluded === true) return own === '' ? 'excluded' : `${head}, excluded from its stack's backups`;
+  if (stack === undefined) return head;
+  const verified = stack.verifySchedule === undefined ? '' : `, verified ${describeSchedule(stack.verifySchedule)}`;
+  return `${head}, with its stack ${describePlan(stack.schedule, stack.retention)}${verified}`;
 }
 
 function describePlan(schedule: BackupSchedule | undefined, retention: BackupRetention): string {

@@ -2,7 +2,10 @@ import type { Activity, Problem } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import { joinParts, partsOf } from '../../volumes/local-volumes/operations/operation-records.ts';
 import { kindOf } from '../../volumes/local-volumes/operations/phases.ts';
+import { subjectOfOperation } from './problem.ts';
+import { isStoppedWithStack } from './service-problems.ts';
 import { newestRevisions } from './stack-problems.ts';
 
 const ACTIVITIES_MAX = 1_000;
@@ -16,16 +19,16 @@ export function computeActivities(view: StoreView, problems: readonly Problem[],
   });
   const operations = view.list('pin').flatMap(({ id, stack = '', operation }): Activity[] => {
     if (operation === undefined) return [];
-    const kind = kindOf(operation);
-    const { phase, startedAtMs: sinceAtMs } = operation;
-    return [
-      { subject: 'volume', subjectId: id, stack, title: `The ${kind} of volume ${id}`, reason: phase, sinceAtMs },
-    ];
+    const { phase, volumes, startedAtMs: sinceAtMs } = joinParts(partsOf(view, operation));
+    if (operation.stack !== undefined && volumes[0] !== id) return [];
+    const { subject, subjectId } = subjectOfOperation(operation, id);
+    const title = `The ${kindOf(operation)} of ${subject} ${subjectId}`;
+    return [{ subject, subjectId, stack, title, reason: phase, sinceAtMs }];
   });
   const services = view.list('service').flatMap((service): Activity[] => {
     const { name, labels } = service.spec.annotations;
     const { wait } = judgeService(view, service, nowMs);
-    if (wait === undefined || troubled.has(service.id)) return [];
+    if (wait === undefined || troubled.has(service.id) || isStoppedWithStack(view, service)) return [];
     const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
     return [{ ...about, title: name, reason: wait.text, sinceAtMs: wait.sinceAtMs }];
   });

@@ -23,7 +23,7 @@ import { orphanedPolicyOf, policyOf } from '../../volumes/backups/volume-policie
 import { certificateStatusOf } from '../../routes/certificate-status.ts';
 import { recordsOf } from '../../routes/dns/challenge-records.ts';
 import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
-import { nodeDownId, toProblem } from './problem.ts';
+import { nodeDownId, subjectOfOperation, toProblem } from './problem.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** A certificate is renewed at two thirds of its life. With a sixth left, or this, that has not happened. */
@@ -32,19 +32,8 @@ const EXPIRY_WARNING_MAX_MS = 14 * DAY_MS;
 const STOP_WARNING_MS = 60_000;
 
 export function backupProblems(view: StoreView, nowMs: number): readonly Problem[] {
-  const volumes = volumeBackupHealth(view, nowMs).flatMap((health) => {
-    const { name } = health;
-    const pin = view.get('pin', name);
-    const about = { subject: 'volume', subjectId: name, stack: pin?.stack ?? '' } as const;
-    const next = { command: `swarmctl volume backups ${name}`, causeId: nodeDownId(pin?.nodeId ?? '') };
-    const [finding] = findingsOf(health, `backup of volume ${name}`, nowMs);
-    if (finding !== undefined) return toProblem({ ...about, ...next, ...finding });
-    if (pin?.backup?.schedule === undefined || !health.isElsewhere) return [];
-    const title = `Volume ${name} has no backup in the repository`;
-    const reason = 'Its backups stayed in the former one.';
-    const command = `swarmctl volume backup ${name}`;
-    return toProblem({ ...about, ...next, kind: 'backup', severity: 'warning', title, reason, command });
-  });
+  const groups = Map.groupBy(volumeBackupHealth(view, nowMs), (health) => health.stack ?? health);
+  const volumes = [...groups.values()].flatMap((group) => dataBackupProblems(view, group, nowMs));
   const state = stateBackupHealth(view, nowMs)
     .flatMap((health) => findingsOf(health, "backup of the cluster's state", nowMs))
     .map((finding) => toProblem({ subject: 'cluster', command: 'swarmctl cluster inspect --pretty', ...finding }));
@@ -61,12 +50,44 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
   });
   const pins = view
     .list('pin')
-    .flatMap((pin) => [
-      ...commandProblems(view, pin),
-      ...divergenceProblems(view, pin),
-      ...pinProblems(view, pin, nowMs),
-    ]);
-  return [...volumes, ...verifications, ...state, ...unsavedProblems(view), ...pins, ...splitProblems(view)];
+    .flatMap((pin) => [...commandProblems(view, pin), ...divergenceProblems(view, pin), ...doubtProblems(pin)]);
+  return [
+    ...volumes,
+    ...verifications,
+    ...state,
+    ...unsavedProblems(view),
+    ...pins,
+    ...stopProblems(view, nowMs),
+    ...splitProblems(view),
+  ];
+}
+
+/** One problem at most, for a volume or for those that share their stack's backups. The worst of them speaks for all. */
+function dataBackupProblems(view: StoreView, group: readonly BackupHealth[], nowMs: number): readonly Problem[] {
+  const rankOf = ({ isOverdue, error }: BackupHealth): number => 2 * Number(isOverdue) + Number(error !== undefined);
+  const pins = group.flatMap(({ name }) => view.get('pin', name) ?? []);
+  const pin = pins.find((one) => isOnDownNode(view, one)) ?? pins[0];
+  const problems = group
+    .toSorted((a, b) => rankOf(b) - rankOf(a))
+    .flatMap((health) => {
+      const { name, stack } = health;
+      const [subject, noun] = stack === undefined ? (['volume', 'Volume'] as const) : (['stack', 'Stack'] as const);
+      const subjectId = stack ?? name;
+      const about = { subject, subjectId, stack: pin?.stack ?? '', causeId: nodeDownId(pin?.nodeId ?? '') };
+      const [finding] = findingsOf(health, `backup of ${subject} ${subjectId}`, nowMs);
+      if (finding !== undefined)
+        return toProblem({ ...about, ...finding, command: `swarmctl ${subject} backups ${subjectId}` });
+      if ((pin?.backup?.schedule ?? pin?.backup?.stackSchedule) === undefined || !health.isElsewhere) return [];
+      const title = `${noun} ${subjectId} has no backup in the repository`;
+      const reason = 'Its backups stayed in the former one.';
+      const command = `swarmctl ${subject} backup ${subjectId}`;
+      return toProblem({ ...about, kind: 'backup', severity: 'warning', title, reason, command });
+    });
+  return problems.slice(0, 1);
+}
+
+function isOnDownNode(view: StoreView, { nodeId }: VolumePin): boolean {
+  return view.get('node', nodeId)?.status.state === 'down';
 }
 
 /** The volumes that a deploy would pin for their replicas, if they did not have several copies already. */
@@ -130,31 +151,45 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
   });
 }
 
-/** A conflict between the volume's copies, a long pause, or a stop that has no deadline. Others are a service's. */
-function pinProblems(
+function doubtProblems({ id, stack = '', doubt }: VolumePin): readonly Problem[] {
+  if (doubt === undefined || doubt.conflict === '') return [];
+  const about = { kind: 'volume-wait', severity: 'error', subject: 'volume', subjectId: id, stack } as const;
+  const title = `It is not known which copy of volume ${id} is current`;
+  const command = `swarmctl volume inspect --pretty ${id}`;
+  return [toProblem({ ...about, key: 'doubt', title, reason: doubt.conflict, command })];
+}
+
+/** Of the parts of a stack's operation, one on a node that is down holds up the others. */
+function stopProblems(view: StoreView, nowMs: number): readonly Problem[] {
+  const pins = view.list('pin').filter(({ operation, doubt }) => operation !== undefined && !doubt?.conflict);
+  return [...Map.groupBy(pins, ({ operation }) => operation?.stack?.id ?? operation).values()].flatMap((group) =>
+    group
+      .toSorted((a, b) => Number(isOnDownNode(view, b)) - Number(isOnDownNode(view, a)))
+      .flatMap((pin) => longStopProblems(view, pin, nowMs))
+      .slice(0, 1),
+  );
+}
+
+/** A long pause, a stop that has no deadline, or that of a whole stack. Other stops are a service's problem. */
+function longStopProblems(
   view: StoreView,
-  { id, stack = '', nodeId, operation, doubt }: VolumePin,
+  { id, stack = '', nodeId, operation }: VolumePin,
   nowMs: number,
 ): readonly Problem[] {
-  const about = { kind: 'volume-wait', severity: 'error', subject: 'volume', subjectId: id, stack } as const;
-  const command = `swarmctl volume inspect --pretty ${id}`;
-  if (doubt !== undefined && doubt.conflict !== '') {
-    const title = `It is not known which copy of volume ${id} is current`;
-    return [toProblem({ ...about, key: 'doubt', title, reason: doubt.conflict, command })];
-  }
   const sinceMs = operation && holdsUsersSinceMs(operation);
   if (operation === undefined || sinceMs === undefined || nowMs - sinceMs < STOP_WARNING_MS) return [];
-  if (operation.volumes[0] !== id || (operation.stopsUsers && !mustFinish(operation))) return [];
+  const stopsStack = operation.stack !== undefined && operation.kind === 'restore';
+  if (operation.volumes[0] !== id || (operation.stopsUsers && !mustFinish(operation) && !stopsStack)) return [];
   const state = operation.stopsUsers ? 'stopped' : 'paused';
   const node = hostnameIn(view, nodeId);
   const remedy = mustFinish(operation)
     ? `It must finish on node ${node}. If that node is lost for good, run "swarmctl node rm --force ${node}".`
     : `To let them run again, run "swarmctl volume cancel ${id}".`;
+  const { subject, subjectId } = subjectOfOperation(operation, id);
   return [
     toProblem({
-      ...about,
-      key: 'stopped',
-      title: `The ${kindOf(operation)} of volume ${id} keeps its services ${state}`,
+      ...{ kind: 'volume-wait', key: 'stopped', severity: 'error', subject, subjectId, stack },
+      title: `The ${kindOf(operation)} of ${subject} ${subjectId} keeps its services ${state}`,
       reason: `They were ${state} at ${minuteOf(sinceMs)}, and it is in the phase ${operation.phase}. ${remedy}`,
       command: `swarmctl volume wait ${id}`,
       causeId: nodeDownId(nodeId),

@@ -7,6 +7,7 @@ import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
 import type { TrafficBoard } from '../traffic/traffic-board.ts';
+import { subjectOfOperation } from './problem.ts';
 
 const CHECK_PERIOD_MS = 5_000;
 const MINUTE_MS = 60_000;
@@ -129,7 +130,10 @@ function findPrecedingChange(view: StoreView, service: Service, errorsAtMs: numb
       [operation ?? [], history?.items ?? []]
         .flat()
         .filter(({ kind, error }) => kind === 'restore' && error === '')
-        .map(({ startedAtMs, stoppedAtMs: atMs = startedAtMs }) => ({ atMs, text: `the restore of volume ${id}` })),
+        .map((one) => {
+          const { subject, subjectId } = subjectOfOperation(one, id);
+          return { atMs: one.stoppedAtMs ?? one.startedAtMs, text: `the restore of ${subject} ${subjectId}` };
+        }),
     ),
   ];
   const before = changes.filter(({ atMs }) => atMs <= errorsAtMs && errorsAtMs - atMs <= JUST_BEFORE_MS);

@@ -1,4 +1,4 @@
-import type { Problem } from '@skep/contracts';
+import type { Problem, VolumeOperation } from '@skep/contracts';
 
 const REASON_LENGTH_MAX = 1_500;
 
@@ -12,6 +12,11 @@ export function toProblem({
   const { kind, subject, subjectId = '', stack = '', causeId = '', reason } = fields;
   const id = [subject, subjectId, key ?? kind].join('/');
   return { id, ...fields, subjectId, stack, causeId, reason: reason.slice(0, REASON_LENGTH_MAX) };
+}
+
+/** What users take an operation on the volume to be about. */
+export function subjectOfOperation({ stack }: VolumeOperation, volume: string): Pick<Problem, 'subject' | 'subjectId'> {
+  return stack === undefined ? { subject: 'volume', subjectId: volume } : { subject: 'stack', subjectId: stack.name };
 }
 
 /** The ID that the node's problem has while it is down. */

@@ -9,8 +9,9 @@ import {
   MEMORY_KILLS_REPEATED,
   sameTaskSpec,
   STACK_LABEL,
+  stackOfSpec,
 } from '@skep/objects';
-import { hasCompletedLate, isOneShot, lacksReplicas } from '@skep/orchestration';
+import { hasCompletedLate, isOneShot, lacksReplicas, stackRestoreOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -39,7 +40,14 @@ export function serviceProblems(
 ): readonly Problem[] {
   // Its user sees how it ends, and a command that exits with 1 must alert nobody.
   if (isOneOff(service)) return [];
-  return [...progressProblems(view, service, state, nowMs), ...memoryProblems(view, service, nowMs)];
+  const { wait: _, ...unwaiting } = state;
+  const progress = progressProblems(view, service, isStoppedWithStack(view, service) ? unwaiting : state, nowMs);
+  return [...progress, ...memoryProblems(view, service, nowMs)];
+}
+
+/** Whether its stack's restore keeps it stopped. That is reported once, for the stack. */
+export function isStoppedWithStack(view: StoreView, { spec }: Service): boolean {
+  return stackRestoreOf(view, stackOfSpec(spec))?.stopsUsers === true;
 }
 
 /** Tasks that an update has replaced do not count, so a higher limit ends the problem at once. */

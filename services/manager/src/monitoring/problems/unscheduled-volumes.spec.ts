@@ -8,7 +8,7 @@ it.each([
   [['wiki'], undefined],
 ])('counts the written volumes without a schedule in the stacks %j', async (stacks, count) => {
   const { store, dependencies } = controlFixture();
-  const mounted = ['plain', 'manual', 'scheduled', 'read', 'released', 'blog'];
+  const mounted = ['plain', 'manual', 'scheduled', 'read', 'released', 'blog', 'stacked', 'excluded'];
   const mounts = mounted.map((source) => ({
     type: 'volume',
     source,
@@ -16,6 +16,7 @@ it.each([
     readOnly: source === 'read',
   }));
   const items = [{ volume: 'manual' }, { volume: 'scheduled', schedule: { cron: '0 3 * * *', timeZone: '' } }];
+  items.push({ volume: 'stacked', stack: { schedule: items[1].schedule } }, { volume: 'excluded', excluded: true });
   store.seed(
     {
       action: 'create',

@@ -1,5 +1,5 @@
 import { type Principal, volumeNameDenial } from '@skep/access';
-import type { VolumePin } from '@skep/contracts';
+import type { VolumeBackupPolicy, VolumePin } from '@skep/contracts';
 import { isOnNodeDisk, pinningOf } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -9,8 +9,12 @@ import { policyOf } from '../../volumes/backups/volume-policies.ts';
 export function countUnscheduledVolumes(view: StoreView, caller: Principal): number {
   return view
     .list('pin')
-    .filter((pin) => isWritten(view, pin) && policyOf(view, pin.id)?.policy.schedule === undefined)
+    .filter((pin) => isWritten(view, pin) && isUnscheduled(policyOf(view, pin.id)?.policy))
     .filter(({ id }) => volumeNameDenial(view, caller, id) === undefined).length;
+}
+
+function isUnscheduled(policy: VolumeBackupPolicy | undefined): boolean {
+  return policy?.excluded !== true && (policy?.schedule ?? policy?.stack?.schedule) === undefined;
 }
 
 function isWritten(view: StoreView, { id, nodeId, definition }: VolumePin): boolean {

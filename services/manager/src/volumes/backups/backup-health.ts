@@ -1,8 +1,9 @@
-import type { BackupSchedule, QuotedOutput } from '@skep/contracts';
-import { isBackupOverdue, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
+import type { BackupSchedule, QuotedOutput, VolumeBackupPolicy, VolumeOperation, VolumePin } from '@skep/contracts';
+import { isBackupOverdue, isDefaultPolicy, isStateBackupElsewhere, lastBackupOf, stackPolicyOf } from '@skep/objects';
 import { isInFuture } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { isPolicySuspended, volumesWithPolicies } from './volume-policies.ts';
+import { savedPinsOf } from './stack-volumes.ts';
+import { isPolicySuspended, policyOf, volumesWithPolicies } from './volume-policies.ts';
 
 /** How the backups of a volume, or of the cluster's state, are going. */
 export interface BackupHealth {
@@ -18,22 +19,42 @@ export interface BackupHealth {
   readonly isElsewhere: boolean;
   /** A change of the repository does not make a schedule late. */
   readonly isOverdue: boolean;
+  /** Set if all of this is about the backups of that stack, and so may hold for its other volumes too. */
+  readonly stack?: string | undefined;
 }
 
-/** For each volume that has a policy or has been backed up. One with a schedule but no pin becomes overdue. */
+/**
+ * For each volume that has a policy or has been backed up, unless it is excluded. One with a schedule of its own but no
+ * pin becomes overdue.
+ */
 export function volumeBackupHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   const policies = volumesWithPolicies(view);
   const backedUp = view.list('pin').filter(({ backup }) => (backup?.succeededAtMs ?? backup?.error) !== undefined);
-  return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
+  const stacks = new Set(view.list('pin').flatMap(({ stack, backup }) => (backup?.stackSchedule && stack) ?? []));
+  const saved = new Set([...stacks].flatMap((stack) => savedPinsOf(view, stack).map(({ id }) => id)));
+  return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].flatMap((name) => {
     const pin = view.get('pin', name);
-    const { quoted, succeededAtMs, schedule } = pin?.backup ?? {};
+    const { service, policy } = policies.get(name) ?? {};
+    if (isLeftOut(policy) || (pin === undefined && policy !== undefined && isDefaultPolicy(policy))) return [];
+    const { quoted, succeededAtMs, schedule, stackSchedule } = pin?.backup ?? {};
     const error = isPolicySuspended(view, name) ? undefined : pin?.backup?.error;
     const { atMs, nodeAtMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
-    const { service, policy } = policies.get(name) ?? {};
-    const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
-    const isOverdue = isLate(policy?.schedule, { succeededAtMs, nodeAtMs, error }, sinceMs, nowMs);
-    return { name, error, quoted, succeededAtMs: atMs, nodeAtMs, isElsewhere, isOverdue };
+    const isLateFor = (one: BackupSchedule | undefined, sinceMs = service?.meta.updatedAtMs ?? 0): boolean =>
+      isLate(one, { succeededAtMs, nodeAtMs, error }, sinceMs, nowMs);
+    const ofStack = saved.has(name) ? stackPolicyOf(policy)?.schedule : undefined;
+    const isOverdue = isLateFor(policy?.schedule, schedule?.sinceMs) || isLateFor(ofStack, stackSchedule?.sinceMs);
+    const failure = error === undefined ? undefined : lastFailureOf(pin);
+    const stack = failure ? failure.stack?.name : ofStack && policy?.schedule === undefined ? pin?.stack : undefined;
+    return { name, error, quoted, succeededAtMs: atMs, nodeAtMs, isElsewhere, isOverdue, stack };
   });
+}
+
+function lastFailureOf(pin: VolumePin | undefined): VolumeOperation | undefined {
+  return pin?.history?.items.find(({ kind, verifies, state }) => kind === 'backup' && !verifies && state === 'failed');
+}
+
+function isLeftOut(policy: VolumeBackupPolicy | undefined): boolean {
+  return policy?.excluded === true && policy.schedule === undefined;
 }
 
 /** The same about verifications, for each volume that has a schedule for them or whose last one failed. */
@@ -41,6 +62,7 @@ export function verificationHealth(view: StoreView, nowMs: number): readonly Bac
   return view.list('pin').flatMap((pin) => {
     const { error, quoted, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
     if ((error === undefined && status === undefined) || isPolicySuspended(view, pin.id)) return [];
+    if (status === undefined && isLeftOut(policyOf(view, pin.id)?.policy)) return [];
     const { atMs, verified } = lastBackupOf(view.cluster(), pin);
     // Without a backup, that is the problem.
     const schedule = atMs === undefined ? undefined : status?.schedule;

@@ -20,6 +20,8 @@ import {
   PROJECT_PATH_LABEL,
   replacedCopyOf,
   STACK_LABEL,
+  stackPolicyOf,
+  verifyScheduleOf,
   VOLUME_COPY_OF_LABEL,
   volumeRemedy,
   volumeRemedyWhenVanished,
@@ -130,6 +132,8 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
     .map(({ service }) => service.spec.annotations.name);
   const policy = policyOf(view, name)?.policy;
+  const backupSchedule = policy?.schedule ?? (pin && stackPolicyOf(policy)?.schedule);
+  const verifySchedule = pin ? verifyScheduleOf(policy) : policy?.verification?.schedule;
   const { atMs: backedUpAtMs, nodeAtMs, verified } = lastBackupOf(view.cluster(), stored);
   const stack = stored?.stack ?? labels[STACK_LABEL] ?? '';
   // Only the engine knows the path of a volume without a pin, once its services are gone.
@@ -155,8 +159,8 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
     ...(nodeAtMs === undefined ? {} : { backedUpAtNodeMs: nodeAtMs }),
     remedy: isLost(state) ? `${lostCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
-    ...(policy?.schedule && { backupSchedule: policy.schedule }),
-    ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
+    ...(backupSchedule && { backupSchedule }),
+    ...(verifySchedule && { verifySchedule }),
     ...(verified && { verified }),
     ...(stored?.backup?.verification?.error !== undefined && { verificationFailed: true }),
     ...(stored?.operation?.verifies === true && { verifying: true }),
