@@ -21,7 +21,8 @@ export function planDefaultPolicy(plan: MountPlan, { uses, whole, obstacle }: Mo
   for (const use of exclusion || obstacle ? [] : excluding) {
     plan.warnOnce(
       use,
-      `"x-backup: false" is ignored, because ${use.path} is part of a larger volume. Put it on a mount of the whole folder`,
+      `"x-backup: false" is ignored, because ${use.path} is part of a larger volume. ` +
+        'Put it on a mount of the whole folder',
     );
   }
   if (uses.some((use) => policyAmong([plan.specOf(use)], sourceOf(use)))) {

@@ -134,7 +134,8 @@ function chooseHolder(
   if (writer !== undefined) {
     report.warn(
       [],
-      `is left out of the stack's backups, because the stack does not pin it to one node. If that is intended, set "x-backup: false".`,
+      "is left out of the stack's backups, because the stack does not pin it to one node. " +
+        'If that is intended, set "x-backup: false".',
     );
   }
   return undefined;

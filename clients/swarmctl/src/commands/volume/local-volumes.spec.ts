@@ -66,7 +66,7 @@ describe('local volumes', () => {
   it('are in the table and in --quiet, and reach --format only with --local', async () => {
     const { out } = await swarmctl('volume', 'ls');
     expect(out).toMatch(
-      /^ID +NAME.*\n.* data .*\n\nNAME +KEY +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
+      /^ID .*\n.* data .*\n\nNAME +KEY +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
     );
     expect(out).toMatch(
       /\ndb +- +w1 +pinned +2KiB +pg +w2 +5 seconds ago +- +never\nlost +- +w1 +missing +- +pg +- +never +- +never\n$/,

@@ -62,7 +62,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
   ];
 }
 
-/** One problem at most, for a volume or for those that share their stack's backups. The worst of them speaks for all. */
+/** One problem at most, for a volume or for those that share their stack's backups. The worst one counts. */
 function dataBackupProblems(view: StoreView, group: readonly BackupHealth[], nowMs: number): readonly Problem[] {
   const rankOf = ({ isOverdue, error }: BackupHealth): number => 2 * Number(isOverdue) + Number(error !== undefined);
   const pins = group.flatMap(({ name }) => view.get('pin', name) ?? []);

@@ -87,8 +87,8 @@ function warningsOf(
   return [
     `Each scheduled backup of ${kind} "${name}" ("${cron}") ` +
       `${stops ? `stops ${names}, and requests fail` : `pauses ${names}, and requests wait`} meanwhile. ` +
-      `To keep serving, give ${kind === 'stack' ? "a volume's x-backup" : 'x-backup'} "method: live" for plain files, ` +
-      'or "database" for PostgreSQL, MariaDB or MySQL.',
+      `To keep serving, give ${kind === 'stack' ? "a volume's x-backup" : 'x-backup'} ` +
+      '"method: live" for plain files, or "database" for PostgreSQL, MariaDB or MySQL.',
   ];
 }
 

@@ -112,7 +112,8 @@ export function foreignPolicyWarnings(view: StoreView, service: Service): readon
     const why = excluded === true ? undefined : whyForeignPolicy(view, service, volume);
     if (why === undefined) return [];
     return isDefaultPolicy(policy)
-      ? `Volume "${volume}" is left out of the stack's backups, because it ${why}. If that is intended, set "x-backup: false".`
+      ? `Volume "${volume}" is left out of the stack's backups, because it ${why}. ` +
+          'If that is intended, set "x-backup: false".'
       : `Its backup policy for volume "${volume}" is ignored, because the volume ${why}.`;
   });
 }
