@@ -378,7 +378,7 @@ export interface RestoreVolumeResponse {
 
 export interface UndoVolumeRestoreRequest {
   readonly name: string;
-  /** Undo the last successful restore, although a later one has failed or was cancelled. */
+  /** Undo the last successful restore, although a later one did not succeed, or it was a part of a stack's. */
   readonly force?: boolean;
 }
 

@@ -60,8 +60,8 @@ volumes: { data: {}, cache: {} }
     other = fixture.cluster.workers.find(({ name }) => name !== home.name);
     await inDatabase(home, 'head -c 4096 /dev/zero > /data/rows');
     const listed = await must('volume', 'ls');
-    expect(listed).toMatch(new RegExp(`shop_data +${home.name} +pinned +4KiB +shop_db +- +never`));
-    expect(listed).toMatch(/shop_cache +w[12] +pinned +0B +shop_web/);
+    expect(listed).toMatch(new RegExp(`shop_data +data +${home.name} +pinned +4KiB +shop_db +- +never`));
+    expect(listed).toMatch(/shop_cache +cache +w[12] +pinned +0B +shop_web/);
     expect(await must('volume', 'ls', '-q')).toBe('shop_cache\nshop_data\n');
     const socket = fixture.cluster.node('m1').dockerApiSocketPath;
     const curl = async (path, ...args) =>

@@ -75,7 +75,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     .option('--from <volume>', 'Restore a backup of another volume')
     .option('--allow-incomplete', 'Restore despite errors in the load of a dump, or a failed check')
     .option('--undo', 'Swap back the data that the latest restore replaced')
-    .option('--force', 'With --undo: undo the last successful restore, although a later one has failed')
+    .option('--force', "With --undo: even after a failed restore, or for one volume of a stack's restore")
     .option('--lost-node <node>', 'Restore every volume that is pinned to this down or removed node')
     .option('--path <path>', 'Only fetch this file or directory of the backup to this machine')
     .option('--output <directory>', 'Directory that receives the file or directory of --path')

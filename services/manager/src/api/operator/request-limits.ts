@@ -15,7 +15,7 @@ const LIST_LENGTHS_MAX: readonly (readonly [path: string, lengthMax: number])[] 
   ['.files.secrets', 1_000],
   ['.files.configs', 1_000],
   ['.task.networks', 1_000],
-  ['.backups.items', 25],
+  ['.backups.items', 128],
   ['.routes.items', 100],
   ['.constraints', 100],
 ];
