@@ -45,9 +45,9 @@ describe('the limits on the entries of a request', () => {
 
   it('refuse a long list before it is validated', async () => {
     const spec = emptyServiceSpec('web', 'nginx');
-    const backups = { items: Array.from({ length: 26 }, () => ({})) };
+    const backups = { items: Array.from({ length: 129 }, () => ({})) };
     const { message } = await failureOf(fixture().control.createService({ spec: { ...spec, backups } }, aCall()));
-    expect(message).toBe('spec.backups.items: there are over 25 entries. Use fewer.');
+    expect(message).toBe('spec.backups.items: there are over 128 entries. Use fewer.');
   });
 
   it('refuse a long template that would be expanded for each task', async () => {

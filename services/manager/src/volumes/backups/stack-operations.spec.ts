@@ -74,7 +74,7 @@ function aWorld({ data, wal } = {}) {
     repository,
     saves,
     backups,
-    backUp: () => start((facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts)),
+    backUp: (files) => start((facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts, files)),
     restore: (more) => start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts))),
     undo: () => start((facts) => planStackUndo(view, ofStack(facts))),
     undoOne: () => start((facts) => planUndo(view, { name: 'data' }, facts)),
@@ -131,6 +131,25 @@ describe("a stack's backup", () => {
     const world = aWorld({ wal: { excluded: true } });
     await world.backUp().finish();
     expect(world.backups()[0].parts.map(({ volume }) => volume)).toEqual(['data']);
+  });
+
+  it('leaves out a single file of a node, which no helper can mount', async () => {
+    const definition = {
+      driver: 'local',
+      driverOptions: { device: '/srv/state' },
+      labels: { 'com.skep.path': './state' },
+    };
+    const file = (world) => ({ nodeId: world.target.nodeId, path: '/srv/state' });
+    const stack = { retention: toBackupRetention() };
+    for (const [world, isProbed] of [
+      [aWorld(), true],
+      [aWorld({ data: { stack } }), false],
+    ]) {
+      world.put('pin', { ...world.pins[1], definition });
+      const { operation, warnings } = world.backUp(isProbed ? [file(world)] : []).result;
+      expect([operation.volumes, warnings]).toEqual([['data'], [expect.stringContaining('lacks /srv/state')]]);
+      await world.stop();
+    }
   });
 
   it('counts only if every part has succeeded', async () => {

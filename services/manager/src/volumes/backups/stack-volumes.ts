@@ -1,7 +1,8 @@
 // Which volumes a stack's backup covers, and how they are divided among the parts of an operation.
 import { compareText } from '@skep/base';
 import type { BackupMethod, StackBackupPolicy, VolumePin } from '@skep/contracts';
-import { stackOfSpec } from '@skep/objects';
+import { hostPathOf, stackOfSpec } from '@skep/objects';
+import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { partOf, startOperation } from '../local-volumes/operations/operation-records.ts';
 import { BACKUP_STATE, type BackupRequest } from '../local-volumes/operations/operation-state.ts';
@@ -37,7 +38,17 @@ export function savedPinsOf(view: StoreView, stack: string): readonly VolumePin[
   const pins = isRemoved
     ? view.list('pin')
     : volumesOfStack(view, stack).flatMap((name) => view.get('pin', name) ?? []);
-  return pins.filter((pin) => pin.stack === stack && pin.nodeId !== '' && !pin.unused && pin.created === true);
+  const own = pins.filter((pin) => pin.stack === stack && pin.nodeId !== '' && !pin.unused && pin.created === true);
+  // A top-level x-backup gives a policy to every host path that can be saved, which a single file cannot.
+  const hasStackPolicy = own.some(({ id }) => policyOf(view, id)?.policy.stack);
+  return own.filter(({ id }) => !hasStackPolicy || undeclaredHostPathOf(view, id) === undefined);
+}
+
+/** The path that a volume stands for, unless it is no host path or has a policy. */
+export function undeclaredHostPathOf(view: StoreView, name: string): string | undefined {
+  const [use] = servicesMounting(view, name);
+  const path = use?.mount.project?.pin?.path ?? hostPathOf(view.get('pin', name)?.definition);
+  return policyOf(view, name) === undefined ? path : undefined;
 }
 
 /** Each part is what a backup of its first volume would cover. */

@@ -10,11 +10,12 @@ import { chooseStackBackup, isStackName, minuteOf, toStackBackups } from '@skep/
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { isUpgraded, type StoreView } from '@skep/store';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import { inspectHostPaths } from '../../../engines/projects/host-paths.ts';
 import { withServicesOf } from '../../../orchestration/revisions/stack-releases.ts';
 import { checkRestoredImages } from '../../../orchestration/revisions/successor-images.ts';
 import { servicesOfStack } from '../../../state/revision-content.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
-import { savedPinsOf } from '../../../volumes/backups/stack-volumes.ts';
+import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/stack-volumes.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -63,10 +64,14 @@ export function stackBackupHandlers(
   };
 
   return {
-    backUpStack: (request, context) => {
+    backUpStack: handle(async (request, context, view) => {
+      const { stack } = request;
+      const paths = savedPinsOf(checked(view, stack), stack).flatMap(({ id }) => undeclaredHostPathOf(view, id) ?? []);
+      const found = paths.length === 0 ? [] : await inspectHostPaths(pool, paths, context.signal);
+      const files = found.filter(({ kind }) => kind === 'file');
       const facts = factsOf(context);
-      return access.write(context, (view) => planStackBackup(checked(view, request.stack), request, facts));
-    },
+      return access.write(context, (now) => planStackBackup(now, request, facts, files));
+    }),
 
     listStackBackups: handle(async ({ stack }, context, view) => ({
       backups: await list(view, stack, context),

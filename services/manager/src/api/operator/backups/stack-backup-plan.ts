@@ -1,24 +1,39 @@
-import type { BackUpStackRequest, BackUpStackResponse, StackBackup, VerifyStackResponse } from '@skep/contracts';
+import type {
+  BackUpStackRequest,
+  BackUpStackResponse,
+  HostPathFinding,
+  StackBackup,
+  VerifyStackResponse,
+} from '@skep/contracts';
 import { isOnNodeDisk, stackOfSpec } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
-import { backupPartsOf, savedPinsOf, volumesOfStack, withBackup } from '../../../volumes/backups/stack-volumes.ts';
+import {
+  backupPartsOf,
+  savedPinsOf,
+  undeclaredHostPathOf,
+  volumesOfStack,
+  withBackup,
+} from '../../../volumes/backups/stack-volumes.ts';
 import { joinParts, partsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { checkBackup, type OperationFacts, type StartPlan } from './backup-plan.ts';
 import { isRestorable } from './restore-target.ts';
 import { planVerification } from './verification-plan.ts';
 
-/** The change that starts a stack's backup. Throws RpcError if it cannot start. */
+/** The change that starts a stack's backup, without the host paths that are `files`. Throws RpcError if it cannot. */
 export function planStackBackup(
   view: StoreView,
   { stack, allowEmpty, deployToken }: BackUpStackRequest,
   { principal, id, nowMs }: OperationFacts,
+  files: readonly HostPathFinding[] = [],
 ): WritePlan<BackUpStackResponse> {
-  const saved = savedPinsOf(view, stack);
+  const saved = savedPinsOf(view, stack).filter(
+    (pin) => !files.some(({ nodeId, path }) => nodeId === pin.nodeId && path === undeclaredHostPathOf(view, pin.id)),
+  );
   const warnings = [
     ...unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id))),
     ...saved.flatMap((pin) => (isRestorable(view, pin.id) ? [] : byHandWarning(pin.id))),
@@ -63,8 +78,11 @@ function unsavedWarnings(view: StoreView, stack: string, saved: ReadonlySet<stri
       ({ service, mount }) => stackOfSpec(service.spec) === stack && !mount.readOnly && !mount.project?.pinsOnWrite,
     );
     const pin = view.get('pin', name);
-    const isEmpty = pin !== undefined && pin.stack === stack;
-    if (writer === undefined || saved.has(name) || isEmpty) return [];
+    if (writer === undefined || saved.has(name)) return [];
+    if (pin?.stack === stack) {
+      const path = pin.created ? undeclaredHostPathOf(view, name) : undefined;
+      return path === undefined ? [] : `The backup lacks ${path}. Of a node's paths, it takes only whole folders.`;
+    }
     const other = pin?.stack === undefined ? 'belongs to no stack' : `belongs to stack "${pin.stack}"`;
     const unpinned = isOnNodeDisk(writer.mount.volume) ? 'is not pinned to one node' : "is not on a node's disk";
     return `The volume "${name}" ${pin === undefined ? unpinned : other}, so the backup lacks it.`;
