@@ -23,3 +23,4 @@ export { OperationProgress } from '../../volumes/local-volumes/operation-progres
 export { OperationRun } from '../../volumes/local-volumes/operations/operation-run.ts';
 export { createLeaderComponents } from '../leader-components.ts';
 export { WhileLeading } from '../while-leading.ts';
+export { RevisionReleases } from '../../orchestration/revisions/stack-releases.ts';

@@ -1,6 +1,7 @@
 import { Permits } from '@skep/adapter-system';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import { runsInBackup } from '@skep/orchestration';
+import { isMigration } from '@skep/objects';
+import { completedRunsOf, includesRun, oneShotServicesOf, runsInBackup } from '@skep/orchestration';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
@@ -106,15 +107,24 @@ async function stop(group: OperationGroup): Promise<void> {
       await secureImages(run, run.operation.targetNodeId);
       await checkStoppable(run, 'stop');
     });
-    // After an earlier stop, the services may still be starting.
-    if (stack && lead.operation.stoppedAtMs === undefined) {
-      await group.save({
-        parameters: RESTORE_STATE.write({ wasHealthy: lead.context.releases.isHealthy(stack.name) }),
-      });
+    if (stack) {
+      // Data that lacks a migration must stay, so that its user can run that.
+      const mustConverge = lead.context.releases.isHealthy(stack.name) && !group.parts.some(lacksMigration);
+      await group.save({ parameters: RESTORE_STATE.write({ mustConverge }) });
     }
     await takeStopTurn(group);
   }
   await awaitAllStopped(group);
+}
+
+function lacksMigration({ view, operation }: OperationRun): boolean {
+  const { release, staged } = RESTORE_STATE.read(operation);
+  if (release?.number !== undefined) return false;
+  const migrations = oneShotServicesOf(view, operation.stack?.name).filter((one) =>
+    isMigration(one, view.list('service')),
+  );
+  const lastRuns = migrations.flatMap((one) => completedRunsOf(view, one).slice(-1));
+  return staged.some(({ runs = [] }) => lastRuns.some((run) => !includesRun(runs, run)));
 }
 
 async function mustHaveCopies(run: OperationRun): Promise<void> {

@@ -1,5 +1,5 @@
 import { STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
-import { aCluster, anId, aSecret } from '@skep/objects/testing';
+import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
@@ -68,14 +68,19 @@ function aWorld({ data, wal } = {}) {
     return Object.assign(world, { result: result() });
   };
   const backups = () => toStackBackups(toVolumeSnapshots(repository.snapshots));
-  const ofStack = (facts) => ({ ...facts, stack: 'shop', release: { number: 1, backupId: '', user: 'ann' } });
+  const ofStack = (facts, target = { number: 1 }) => ({
+    ...facts,
+    stack: 'shop',
+    release: { ...target, backupId: '', user: 'ann' },
+  });
   const choice = () => ({ backup: backups().at(-1), skipped: [], usable: view.list('node') });
   return Object.assign(world, {
     repository,
     saves,
     backups,
     backUp: (files) => start((facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts, files)),
-    restore: (more) => start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts))),
+    restore: (more, target) =>
+      start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts, target))),
     undo: () => start((facts) => planStackUndo(view, ofStack(facts))),
     undoOne: () => start((facts) => planUndo(view, { name: 'data' }, facts)),
     state: () => [world.source.volumes.get('data'), world.target.volumes.get('wal'), world.code],
@@ -264,6 +269,24 @@ describe("a stack's restore", () => {
     expect(world.operation.state).toBe(state);
     expect(world.operation.error || world.operation.unhealthy).toContain('It crashed.');
     expectServing(world, number);
+  });
+
+  it('of only the data stays if that lacks a migration, although the stack then fails', async () => {
+    const world = await aReleasedWorld();
+    const annotations = { name: 'migrate', labels: { [STACK_LABEL]: 'shop' } };
+    const migration = aService({
+      id: anId('migrate'),
+      spec: { annotations, task: { restart: { condition: 'none' } } },
+    });
+    world.put('service', { ...migration, migrationSpecVersion: migration.specVersion });
+    world.put(
+      'task',
+      aTask({ serviceId: migration.id, status: { state: 'complete', timestampMs: world.clock.wallTimeMs() } }),
+    );
+    world.releases.awaitVerdict = () => Promise.resolve({ state: 'failed', error: 'A column is missing.' });
+    await world.restore({}, {}).finish();
+    expect(world.operation).toMatchObject({ state: 'succeeded', unhealthy: expect.stringContaining('column') });
+    expect(world.operation.notes).toContainEqual(expect.stringContaining('job run migrate'));
   });
 
   it('is undone only as a whole', async () => {

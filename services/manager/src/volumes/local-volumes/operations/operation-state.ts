@@ -66,8 +66,8 @@ export const INSTALLATION_STATE = new StateCodec({
   rejoined: words('rejoined'),
   /** Only in a stack's restore. */
   release: json<RestoredRelease | undefined>('release', undefined),
-  /** All services of that stack were healthy before the stop. */
-  wasHealthy: flag('healthy'),
+  /** That restore is taken back if its revision fails. */
+  mustConverge: latch('mustConverge'),
   /** Each pin as it was, for as long as its switch can be taken back. */
   before: json<readonly Placement[] | undefined>('before', undefined),
   /** Why it is taken back. */

@@ -18,20 +18,15 @@ export interface ServiceVerdict {
   readonly notes: readonly string[];
 }
 
-/**
- * A stack is judged like any other rollback. If only its data was restored, it may need a migration, so only a service
- * that has one of the volumes can have regressed.
- */
+/** A stack is judged like any other rollback. */
 export async function judgeInstallation(group: OperationGroup, isMonitored: boolean): Promise<ServiceVerdict> {
   const { lead, stack, parts } = group;
   const revision = stack && (await lead.context.releases.awaitVerdict(stack, lead.signal));
   if (revision === undefined) return awaitServices(group, isMonitored);
   const { state, error, number } = revision;
   if (state === 'succeeded') return { unhealthy: '', isRegression: false, notes: [] };
-  const { release, wasHealthy } = INSTALLATION_STATE.read(lead.operation);
-  const mayGoBack = isMonitored && state === 'failed' && parts.every((run) => run.findAbsentNode() === undefined);
-  const isRegression =
-    mayGoBack && (release?.number === undefined ? (await awaitServices(group, true)).isRegression : wasHealthy);
+  const hasNodes = parts.every((run) => run.findAbsentNode() === undefined);
+  const isRegression = state === 'failed' && hasNodes && INSTALLATION_STATE.read(lead.operation).mustConverge;
   return { unhealthy: `Revision ${number} has not converged. ${lead.quote(error)}`, isRegression, notes: [] };
 }
 
