@@ -1,6 +1,8 @@
-import type { Service, Task } from '@skep/contracts';
+import type { Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
 import { computeProblems } from '@skep/manager/leadership';
-import { isJob, resolveReplicas } from '@skep/objects';
+import { isJob, resolveReplicas, stackOfSpec } from '@skep/objects';
+import { stackRestoreOf } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
 import { containersIn, type FoundContainer, machineIn, type PlaneTruth } from './plane-truth.ts';
 import { BROKEN_IMAGES } from './sim-image.ts';
 
@@ -37,7 +39,7 @@ export class OutageChecker {
     const problems = computeProblems(view(), { hasLeader: true, members: [] }, nowMs);
     for (const { id, spec } of overdue) {
       const { name } = spec.annotations;
-      if (problems.some(({ subjectId }) => subjectId === id)) {
+      if (problems.some(({ subjectId }) => subjectId === id || subjectId === stopOf(view(), spec)?.stack?.name)) {
         mark('outage-listed', name);
         continue;
       }
@@ -49,7 +51,9 @@ export class OutageChecker {
     }
   }
 
-  private isOverdue({ id }: Service, nowMs: number): boolean {
+  private isOverdue({ id, spec }: Service, nowMs: number): boolean {
+    // A user has just asked for this stop.
+    if (nowMs - (stopOf(this.truth.view(), spec)?.stoppedAtMs ?? 0) <= OUTAGE_MS_MAX) return false;
     if (nowMs - (this.servedAtMs.get(id) ?? nowMs) <= OUTAGE_MS_MAX) return false;
     const tasks = this.truth.view().tasksOfService(id);
     // An update deletes the tasks that never had a node. Such a service is then excused like a new one.
@@ -72,4 +76,10 @@ export class OutageChecker {
       return status.state === 'running' && isTroubled && view().get('node', nodeId)?.status.state !== 'down';
     });
   }
+}
+
+/** The restore that keeps the service's whole stack stopped. It is listed as that stack's problem. */
+function stopOf(view: StoreView, spec: ServiceSpec): VolumeOperation | undefined {
+  const restore = stackRestoreOf(view, stackOfSpec(spec));
+  return restore?.stopsUsers ? restore : undefined;
 }

@@ -1,5 +1,5 @@
 import type { VolumePin } from '@skep/contracts';
-import { OperationRun, ReleaseJudge, SnapshotWriter } from '@skep/manager/leadership';
+import { OperationRun, ReleaseJudge, RevisionReleases, SnapshotWriter } from '@skep/manager/leadership';
 import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
@@ -155,6 +155,17 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
         restorePins();
       };
     },
+  },
+  {
+    name: "restores a stack's data without its revision",
+    foundBy: { checker: 'stack-restores', seed: 1, text: /in the phase starting/ },
+    scenario: 'applications',
+    install: () =>
+      replaceMethod(RevisionReleases.prototype, 'restore', (restore) => {
+        return function spoiled(this: RevisionReleases, operation, { number: _, ...release }, signal) {
+          return restore.call(this, operation, release, signal);
+        };
+      }),
   },
   {
     name: 'takes a global service without tasks for converged',

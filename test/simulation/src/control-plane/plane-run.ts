@@ -32,6 +32,7 @@ import { createApiClient } from './sim-api.ts';
 import { SimLog } from './sim-log.ts';
 import { replaceOutside } from './sim-outside.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
+import { StackRestoreChecker } from './stack-restore-checker.ts';
 import { StackUsers } from './stack-users.ts';
 import { StallChecker } from './stall-checker.ts';
 import { VolumeChecker } from './volume-checker.ts';
@@ -56,6 +57,8 @@ const LOOK_AFTER_PERIOD_MS = 5_000;
 const AIM_AT_PHASE = { chance: 0.05, fromMs: 0, untilMs: 2_000 };
 /** The directories are renamed at about this time after the phase has begun. */
 const AIM_AT_SWAP = { chance: 0.6, fromMs: 900, untilMs: 1_600 };
+/** For each part of a stack's operation. Some phases last only a few commits. */
+const AIM_AT_LEADER = { chance: 0.08, untilMs: 300 };
 /** Otherwise few runs would get through a series of operations. */
 const AIM_SHARE_OF_RESTORES = 0.1;
 /** The longer one outlasts an operation's patience with a node. */
@@ -136,6 +139,7 @@ class PlaneRun {
   private readonly volumeChecker: VolumeChecker;
   private readonly operationChecker: OperationChecker;
   private readonly releaseChecker: ReleaseChecker;
+  private readonly stackRestoreChecker: StackRestoreChecker;
   private readonly outageChecker: OutageChecker;
   private readonly leaders: PlaneLeaders;
   private readonly users: PlaneUsers;
@@ -181,6 +185,7 @@ class PlaneRun {
     this.volumeChecker = volumeChecker;
     this.operationChecker = new OperationChecker(truth, volumeChecker, this.repository);
     this.releaseChecker = new ReleaseChecker(truth);
+    this.stackRestoreChecker = new StackRestoreChecker(truth);
     this.outageChecker = new OutageChecker(truth);
     this.machines = new PlaneMachines({
       scheduler: this.scheduler,
@@ -246,6 +251,7 @@ class PlaneRun {
       this.scheduleChecker.look();
       this.volumeChecker.look();
       this.releaseChecker.look();
+      this.stackRestoreChecker.look();
       this.outageChecker.look();
     }
   }
@@ -259,6 +265,7 @@ class PlaneRun {
     this.volumeChecker.committed(commit);
     this.operationChecker.committed(commit);
     this.releaseChecker.committed(commit);
+    this.stackRestoreChecker.committed(commit);
     this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
     this.leaders.tell(commit);
     for (const event of commit.events) {
@@ -301,10 +308,17 @@ class PlaneRun {
   }
 
   /** The operation has just entered a phase. */
-  private maybeAim({ phase, sourceNodeId, targetNodeId }: VolumeOperation): void {
+  private maybeAim({ phase, sourceNodeId, targetNodeId, stack }: VolumeOperation): void {
     const { random, scheduler } = this;
+    if (stack !== undefined && random.chance(AIM_AT_LEADER.chance)) {
+      return void scheduler.schedule(random.nextInt(0, AIM_AT_LEADER.untilMs), undefined, () => {
+        if (this.isCalm) return;
+        this.mark('aimed-at-leader', phase);
+        this.leaders.depose();
+      });
+    }
     const { chance, fromMs, untilMs } = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
-    if (!random.chance(this.scenario === 'restores' ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
+    if (!random.chance(this.scenario === 'restores' || stack ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
     scheduler.schedule(random.nextInt(fromMs, untilMs), undefined, () => {
       const worker = this.machines.find(random.pick([sourceNodeId, targetNodeId || sourceNodeId]));
       if (this.isCalm || worker === undefined) return;

@@ -8,6 +8,8 @@ export const SCENARIOS = {
   stacks: { faultPeriodsMs: [4_000, 8_000], engineFaultChances: [0, 0, 0.002, 0.02] },
   /** A user backs up, verifies, restores and undoes in turn. The faults in that take several operations to show. */
   restores: { faultPeriodsMs: [15_000], engineFaultChances: [0, 0, 0.002] },
+  /** A user deploys with backups, and restores the whole stack, whose volumes are on two nodes. */
+  applications: { faultPeriodsMs: [8_000, 15_000], engineFaultChances: [0, 0, 0.002] },
   /** No faults of nodes but stalls, and no user who changes anything, so that any restart is a stall's. */
   stalls: { faultPeriodsMs: [6_000, 15_000], engineFaultChances: HARSH },
 } as const;
@@ -16,10 +18,11 @@ export type Scenario = keyof typeof SCENARIOS;
 
 export function scenarioOf(seed: number): Scenario {
   if (seed % 2 === 1) return 'services';
+  if (seed % 16 === 6) return 'applications';
   if (seed % 8 === 4) return 'restores';
   return seed % 8 === 0 ? 'stalls' : 'stacks';
 }
 
-export function hasStacks(scenario: Scenario): scenario is 'stacks' | 'restores' {
-  return scenario === 'stacks' || scenario === 'restores';
+export function hasStacks(scenario: Scenario): scenario is 'stacks' | 'restores' | 'applications' {
+  return scenario !== 'services' && scenario !== 'stalls';
 }

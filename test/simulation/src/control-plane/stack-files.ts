@@ -13,13 +13,14 @@ interface Member {
 
 /**
  * The file of one stack: a database with a volume, a web service, and at times a global agent. In a large file, a
- * worker shares that volume, and the database has a second one.
+ * worker shares that volume, and the database has a second one. An application has a service with uploads instead.
  */
 export class StackFile {
   readonly stack: string;
   readonly volume: string;
   readonly spool: string | undefined;
   private readonly random: SeededRandom;
+  private readonly hasUploads: boolean;
   private readonly failureAction: 'pause' | 'rollback';
   private readonly hasSchedule: boolean;
   private readonly members: Record<'db' | 'web', Member> = {
@@ -29,13 +30,14 @@ export class StackFile {
   private replicas = 2;
   private count = 0;
 
-  constructor(stack: string, random: SeededRandom, isLarge: boolean) {
+  constructor(stack: string, random: SeededRandom, kind: 'small' | 'large' | 'application') {
     this.stack = stack;
     this.volume = `${stack}_rows`;
-    this.spool = isLarge ? `${stack}_spool` : undefined;
+    this.spool = kind === 'large' ? `${stack}_spool` : undefined;
+    this.hasUploads = kind === 'application';
     this.random = random;
     this.failureAction = random.pick(['pause', 'rollback'] as const);
-    this.hasSchedule = random.chance(0.3);
+    this.hasSchedule = random.chance(0.3) && !this.hasUploads;
   }
 
   /** Makes one change. One that breaks a service, or adds the agent, lasts for this deploy only. */
@@ -77,6 +79,7 @@ export class StackFile {
 
   private workers(): readonly ServiceSpec[] {
     const spec = this.specOf({ name: 'worker', image: 'worker:0' }, 1, 'stop-first');
+    if (this.hasUploads) return [withVolumes(spec, { [`${this.stack}_uploads`]: MOUNT_TARGETS.worker })];
     return this.spool === undefined ? [] : [withVolumes(spec, { [this.volume]: MOUNT_TARGETS.worker })];
   }
 

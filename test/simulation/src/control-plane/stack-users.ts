@@ -1,5 +1,5 @@
 import { messageOf, type SeededRandom } from '@skep/base';
-import type { StackRevision } from '@skep/contracts';
+import type { StackRevision, VolumePin } from '@skep/contracts';
 import { DeployError, deployStack, removeStacks, type StackRequest, stackOf } from '@skep/deploy';
 import { READ } from '@skep/deploy/control';
 import { type Clock, RpcError } from '@skep/ports';
@@ -19,6 +19,10 @@ const COMMANDS = {
     ...(['backup', 'backup', 'restore', 'restore', 'restore', 'undo', 'undo', 'verify', 'verify', 'verify'] as const),
     ...(['damage', 'emptySpool', 'emptySpool', 'move', 'hotfix'] as const),
   ],
+  applications: [
+    ...(['deployWithBackup', 'deployWithBackup', 'backUpStack', 'hotfix', 'move', 'rollBackWithData'] as const),
+    ...(['restoreStack', 'restoreStack', 'restoreStack', 'undoStackRestore'] as const),
+  ],
 } as const;
 const DEPLOYS_AT_ONCE_MAX = 3;
 /** Half of the default, so that a deploy and its rollback can time out within a run. */
@@ -26,6 +30,12 @@ const TIMEOUT_MS = 60_000;
 const POLL_MS = 1_000;
 const WAIT_MS_MAX = 600_000;
 const NEVER = new AbortController().signal;
+
+interface ReleaseOptions {
+  readonly rollbackOnFailure: boolean;
+  readonly isDetached: boolean;
+  readonly takesBackup?: boolean;
+}
 
 /** A command has ended as its user was told that it may. */
 class GivenUp extends Error {}
@@ -62,20 +72,29 @@ export class StackUsers {
   act(scenario: keyof typeof COMMANDS): void {
     const { random, view, volumeCommands } = this.parts;
     if (this.files.length === 0) {
-      const stacks = scenario === 'restores' ? ['shop'] : random.pick([['shop'], ['shop'], ['shop', 'wiki']]);
-      this.files = stacks.map((stack) => new StackFile(stack, random, scenario === 'restores' || random.chance(0.3)));
+      const stacks = scenario === 'stacks' ? random.pick([['shop'], ['shop'], ['shop', 'wiki']]) : ['shop'];
+      const kindOf = (): 'large' | 'small' => (scenario === 'restores' || random.chance(0.3) ? 'large' : 'small');
+      this.files = stacks.map(
+        (stack) => new StackFile(stack, random, scenario === 'applications' ? 'application' : kindOf()),
+      );
     }
     const isSettingUp = [...this.running].some(({ command }) => command === 'set-up');
     if (view().cluster()?.backups === undefined && !isSettingUp) this.start('set-up', '', () => this.setUpBackups());
     const file = random.pick(this.files);
-    if (scenario === 'restores' && view().get('pin', file.volume)?.operation !== undefined) return;
+    if (scenario === 'applications' && this.running.size > 0) return;
+    if (scenario !== 'stacks' && view().get('pin', file.volume)?.operation !== undefined) return;
     const isDeployed = view()
       .list('service')
       .some((service) => stackOf(service) === file.stack);
     const command = isDeployed ? random.pick<(typeof COMMANDS)[typeof scenario][number]>(COMMANDS[scenario]) : 'deploy';
     const deployCount = [...this.running].filter((one) => one.command === 'deploy').length;
     if (command === 'deploy' && deployCount >= DEPLOYS_AT_ONCE_MAX) return;
-    const isOwn = command === 'deploy' || command === 'hotfix' || command === 'rollback' || command === 'remove';
+    const isOwn =
+      command === 'deploy' ||
+      command === 'deployWithBackup' ||
+      command === 'hotfix' ||
+      command === 'rollback' ||
+      command === 'remove';
     this.start(command, file.stack, async () => (isOwn ? this[command](file) : volumeCommands[command](file)));
   }
 
@@ -113,16 +132,24 @@ export class StackUsers {
     await api.Backups.updateBackupSettings({ repository: 's3:host/bucket', passwordSecret: name }, READ);
   }
 
-  private deploy(file: StackFile): Promise<void> {
+  private deployWithBackup(file: StackFile): Promise<void> {
+    return this.deploy(file, true);
+  }
+
+  private deploy(file: StackFile, takesBackup = false): Promise<void> {
     const { random, mark } = this.parts;
     const { edit, request } = file.edit();
     mark(`edit-${edit}`, file.stack);
-    return this.release(request, { rollbackOnFailure: random.chance(0.6), isDetached: random.chance(0.2) });
+    return this.release(request, {
+      rollbackOnFailure: random.chance(0.6),
+      isDetached: random.chance(0.2),
+      takesBackup,
+    });
   }
 
   private async release(
     request: StackRequest,
-    { rollbackOnFailure, isDetached }: { readonly rollbackOnFailure: boolean; readonly isDetached: boolean },
+    { rollbackOnFailure, isDetached, takesBackup }: ReleaseOptions,
   ): Promise<void> {
     const { api, clock, checker } = this.parts;
     const endsAtMs = clock.monotonicMs() + WAIT_MS_MAX;
@@ -131,6 +158,7 @@ export class StackUsers {
     checker.deploying(token, request);
     await deployStack(api.Control, request, {
       onStep: () => undefined,
+      ...(takesBackup && { beforeChange: () => this.awaitBackup(request.stack, token) }),
       ...(!isDetached && { wait: (_applied, release) => this.awaitVerdict(release) }),
       revision: {
         ...{ stacks: api.Stacks, token, file: {}, rollbackOnFailure, timeoutMs: TIMEOUT_MS },
@@ -140,6 +168,17 @@ export class StackUsers {
         },
       },
     });
+  }
+
+  private async awaitBackup(stack: string, deployToken: string): Promise<void> {
+    const { api, clock, view } = this.parts;
+    const { operation, busyWith } = await api.StackBackups.backUpStack({ stack, deployToken, allowEmpty: false }, READ);
+    if (busyWith !== undefined) throw new GivenUp('a volume is busy');
+    if (operation === undefined) return;
+    const pin = (): VolumePin | undefined => view().get('pin', operation.volumes[0] ?? '');
+    while (pin()?.operation?.stack?.id === operation.id) await clock.sleep(POLL_MS, NEVER);
+    const ended = pin()?.history?.items.find((one) => one.stack?.id === operation.id);
+    if (ended?.state !== 'succeeded') throw new GivenUp('its backup did not succeed');
   }
 
   /** Rejects unless the release succeeds. A deploy that changes nothing has none, and its user stops waiting. */

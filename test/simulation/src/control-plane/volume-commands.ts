@@ -1,4 +1,5 @@
 import type { SeededRandom } from '@skep/base';
+import type { RestoreStackRequest } from '@skep/contracts';
 import { READ } from '@skep/deploy/control';
 import type { FakeRestic } from '@skep/manager/testing/fake-restic';
 import { toVolumeSnapshots } from '@skep/objects';
@@ -8,6 +9,8 @@ import type { ApiClient } from './sim-api.ts';
 import { DAMAGED_ROW } from './sim-image.ts';
 import type { StackFile } from './stack-files.ts';
 import type { VolumeChecker } from './volume-checker.ts';
+
+const RESTORE_TIMEOUT_MS = 30_000;
 
 interface Dependencies extends PlaneTruth {
   readonly api: ApiClient;
@@ -62,6 +65,27 @@ export class VolumeCommands {
     return this.parts.api.Backups.undoVolumeRestore({ name: this.parts.random.pick([volume, spool]) }, READ);
   }
 
+  backUpStack({ stack }: StackFile): Promise<unknown> {
+    return this.parts.api.StackBackups.backUpStack({ stack, allowEmpty: false, deployToken: '' }, READ);
+  }
+
+  async restoreStack(file: StackFile): Promise<unknown> {
+    const { api, random } = this.parts;
+    const { backups } = await api.StackBackups.listStackBackups({ stack: file.stack }, READ);
+    if (backups.length === 0) return this.backUpStack(file);
+    // The restored data then breaks a healthy database, and everything must go back.
+    if (random.chance(0.2)) this.damage(file);
+    return this.startRestore(file, { backup: random.pick(backups).id, dataOnly: random.chance(0.25) });
+  }
+
+  rollBackWithData(file: StackFile): Promise<unknown> {
+    return this.startRestore(file, { beforeRelease: {} });
+  }
+
+  undoStackRestore(file: StackFile): Promise<unknown> {
+    return this.startRestore(file, { undo: true });
+  }
+
   cancel({ volume: name }: StackFile): Promise<unknown> {
     return this.parts.api.VolumeOperations.cancelVolumeOperation({ name }, READ);
   }
@@ -80,6 +104,12 @@ export class VolumeCommands {
     if (pin === undefined || pin.operation !== undefined) return;
     machineIn(this.parts, pin.nodeId)?.engineApi.disk.volumes.set(spool, '');
     this.parts.volumeChecker.emptied(spool);
+  }
+
+  private startRestore({ stack }: StackFile, choice: Partial<RestoreStackRequest>): Promise<unknown> {
+    const flags = { dataOnly: false, undo: false, allowIncomplete: false, validateOnly: false };
+    const request = { stack, backup: '', source: '', skipped: [], timeoutMs: RESTORE_TIMEOUT_MS, ...flags, ...choice };
+    return this.parts.api.StackBackups.restoreStack(request, READ);
   }
 
   /** An ID, or empty for the default. Undefined if there is no backup. */
