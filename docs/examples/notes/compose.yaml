@@ -25,12 +25,14 @@ services:
       interval: 5s
       start_period: 60s
 
+x-backup:
+  schedule: "0 3 * * *"
+  verify: "0 5 * * 0"
+
 volumes:
   pgdata:
     x-backup:
       database: postgres
-      schedule: "0 3 * * *"
-      verify: "0 5 * * 0"
       check: test "$$(psql -U notes -Atc 'select count(*) from notes')" -gt 0
 
 secrets:

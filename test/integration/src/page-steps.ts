@@ -1,5 +1,7 @@
 // For tests that run the commands of a page of the documentation.
 const OMITTED = '…';
+/** A backup's ID. That of a stack may have only letters, like a word, so a page must show one with a digit. */
+const SHOWN_BACKUP_ID = /\b(?=[a-z]*\d)[0-9a-z]{8}\b/;
 
 export interface PageStep {
   readonly command: string;
@@ -23,7 +25,7 @@ export function stepsOf(page: string, languages: readonly string[]): readonly Pa
 export function normalise(output: string): string {
   return output
     .replace(/\s+/g, ' ')
-    .replace(/\b(?:[0-9a-z]{25}|[0-9a-f]{12}|[0-9a-f]{8})\b/g, 'ID')
+    .replace(/\b(?:[0-9a-z]{25}|[0-9a-f]{12})\b/g, 'ID')
     .replace(/(?:less than a|about an?|\d+) (?:second|minute)s? ago/gi, 'AGE')
     .replace(/\d{4}-\d\d-\d\d[T ][\d:]+/g, 'TIME')
     .replace(/[\d.]+ ?[KM]i?B/g, 'SIZE')
@@ -31,6 +33,6 @@ export function normalise(output: string): string {
 }
 
 export function patternOf(shown: string): RegExp {
-  const parts = normalise(shown).split(OMITTED);
-  return new RegExp(`^${parts.map((part) => RegExp.escape(part.trim())).join('.*')}$`);
+  const toPattern = (part: string): string => part.trim().split(SHOWN_BACKUP_ID).map(RegExp.escape).join('[0-9a-z]{8}');
+  return new RegExp(`^${normalise(shown).split(OMITTED).map(toPattern).join('.*')}$`);
 }

@@ -32,7 +32,7 @@ describe('docs/getting-started.md', { ...NEEDS_PROGRAMS, ...(await needsPackages
 
   it('goes from an empty server to a verified backup and a rollback', () => {
     const commands = steps.map(({ command }) => command).join('\n');
-    expect(commands).toMatch(/node add.*stack deploy.*https:.*volume verify.*stack rollback.*stack rm/s);
+    expect(commands).toMatch(/node add.*stack deploy.*https:.*stack verify.*stack rollback --with-data.*stack rm/s);
   });
 
   // Each step continues from the state that the previous one left.

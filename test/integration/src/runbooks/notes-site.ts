@@ -95,5 +95,5 @@ export async function deploySite(site: RunbookLab, managerCount: number): Promis
     ${setOthers} active; done
     swarmctl proxy ca > ca.pem
     swarmctl exec notes_db sh -c 'seq 3 > /data/rows'
-    swarmctl volume backup notes_pgdata`);
+    swarmctl stack backup notes`);
 }
