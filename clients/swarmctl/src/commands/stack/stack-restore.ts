@@ -116,7 +116,7 @@ export async function restoreStack(
   if (operation === undefined) throw new CliError('failed', 'The manager has not started the restore. Try again.');
   if (waiting.detach) return void (waiting.quiet || printLine(terminal.err, describeOngoing(operation)));
   mustBeHealthy(await followOperation(connection, operation, terminal, { ...waiting, shown }));
-  const data = backup === undefined ? 'the data that the last restore replaced' : `the data of backup ${backup.id}`;
+  const data = backup === undefined ? 'the replaced data' : `the data of backup ${backup.id}`;
   const code = revision === undefined ? '' : ` and revision ${revision.number}`;
   if (!waiting.quiet) printLine(terminal.err, `Restored ${stack} to ${data}${code}.`);
   await printUrls(connection, stack, waiting, terminal);

@@ -93,7 +93,7 @@ export class VolumeSaver {
     }
     const task = await findDumpTask(run, volume, found);
     async function* produce(signal: AbortSignal): AsyncGenerator<Buffer> {
-      if ((yield* dumpOutput(run, task, dump, signal)) === 'unknown') notes.push(uncheckedDump(volume));
+      if ((yield* dumpOutput(run, task, dump, signal)) === 'unknown') notes.push(uncheckedDump(run, volume));
     }
     this.drafts = [await this.writer.saveStream(DUMP_FILE, produce, optionsFor('dump'))];
   }
@@ -183,9 +183,10 @@ function emptied(run: OperationRun, volume: string): OperationFailure {
   );
 }
 
-function uncheckedDump(volume: string): string {
+function uncheckedDump({ operation: { stack } }: OperationRun, volume: string): string {
+  const command = stack ? `stack verify ${stack.name}` : `volume verify ${volume}`;
   return (
     'Skep cannot check that a dump of this format is complete, and relies on the dump command to report errors. ' +
-    `To test it, run "swarmctl volume verify ${volume}".`
+    `To test it, run "swarmctl ${command}".`
   );
 }
