@@ -23,6 +23,10 @@ it.each([
   [{ service: 'deploy: { x-routes: [a.test] }' }, /:2:.*It belongs directly under a service/],
   [{ network: 'x-reach_starting: true' }, /:4:.*"x-reach-starting", directly under a service\?$/],
   [{ top: 'x-backups: { schedule: "@daily" }' }, /:1:1: x-backups is ignored. Did you mean "x-backup"\?$/],
+  [
+    { top: 'x-backup: &b { schedule: "@daily" }', volume: 'x-backup: *b' },
+    /:1:1: x-backup is ignored. It has an anchor/,
+  ],
   [{ top: 'x-backup: &b { method: stop }', volume: 'x-backup: *b' }, /:1:1: x-backup is ignored. It has an anchor/],
   [{ top: 'x-app: &app { x-backup: {} }', service: '<<: *app' }, /:1:15: services.db.x-backup/],
   [{ service: 'labels: [com.skep.routes=a.test]' }, /:2:.*com.skep.routes has no effect here.*"deploy.labels"/],
@@ -40,7 +44,6 @@ it.each([
   ...'app backend notes roles bin ping vpn ports'
     .split(' ')
     .map((word) => ({ top: `x-${word}: 1`, service: `x-${word}: 1` })),
-  { top: 'x-backup: &b { schedule: "${WHEN:-@daily}" }', volume: 'x-backup: *b' },
   { top: 'x-backups: { nightly: &b { schedule: "@daily" } }', volume: 'x-backup: { <<: *b }' },
   { top: 'x-route: &r ${HOST:-a.test}', service: 'x-routes: [*r]' },
   { service: 'labels: [com.skep.api-socket=true, com.example.backup=1, backup=1]' },

@@ -14,13 +14,17 @@ const KEY = 'x-backup';
 export function withOnlyStackBackup(root: MappingNode, report: Report): MappingNode {
   const node = nodeAt(root, [KEY]);
   if (node?.kind !== 'mapping') return root;
-  const others = [...node.entries.keys()].filter((key) => !STACK_BACKUP_KEYS.includes(key));
   // Files keep their YAML anchors under any name that starts with "x-".
-  if (node.isAnchored === true && others.length > 0) {
-    report.ignore([KEY], `It has an anchor and the key "${others[0]}", so it is no policy of the stack. Rename it`);
+  if (node.isAnchored === true) {
+    report.ignore(
+      [KEY],
+      "It has an anchor, so it is only a template. Rename it, or for the stack's policy remove the anchor",
+    );
     return mapAt(root, [KEY], () => undefined);
   }
-  const misplaced = others.filter((key) => VOLUME_BACKUP_KEYS.includes(key));
+  const misplaced = [...node.entries.keys()].filter(
+    (key) => VOLUME_BACKUP_KEYS.includes(key) && !STACK_BACKUP_KEYS.includes(key),
+  );
   for (const key of misplaced) {
     report.problem([KEY, key], 'it belongs on the volume. Move it to the x-backup of a volume or a bind mount.');
   }

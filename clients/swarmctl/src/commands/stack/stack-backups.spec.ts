@@ -259,7 +259,7 @@ describe('stack restore', () => {
   it.each([
     ['--data-only shop', { dataOnly: true }, 'Revision:  the running one stays'],
     ['--from shop staging', { stack: 'staging', source: 'shop' }, 'abcd1234 of stack shop'],
-    ['--undo shop', { undo: true, backup: '' }, 'Restored shop to the data that the last restore replaced'],
+    ['--undo shop', { undo: true, backup: '' }, 'Restored shop to the replaced data'],
     ['-d --allow-incomplete shop', { allowIncomplete: true }, 'The restore of stack "shop" continues.'],
   ])('takes %s', async (flags, request, text) => {
     const outcome = await stack(`restore ${flags}`, { answers: ['yes'] });

@@ -3,6 +3,7 @@ import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
+import { planBackup } from '../../api/operator/backups/backup-plan.ts';
 import { planStackBackup } from '../../api/operator/backups/stack-backup-plan.ts';
 import { planStackRestore, planStackUndo } from '../../api/operator/backups/stack-restore-plan.ts';
 import { planUndo } from '../../api/operator/backups/undo-plan.ts';
@@ -82,6 +83,7 @@ function aWorld({ data, wal } = {}) {
     restore: (more, target) =>
       start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts, target))),
     undo: () => start((facts) => planStackUndo(view, ofStack(facts))),
+    backUpOne: () => start((facts) => planBackup(view, { name: 'data' }, facts)),
     undoOne: () => start((facts) => planUndo(view, { name: 'data' }, facts)),
     state: () => [world.source.volumes.get('data'), world.target.volumes.get('wal'), world.code],
     write(version) {
@@ -199,6 +201,14 @@ describe("a stack's backup", () => {
     await world.clock.advance(1_000);
     expect(world.source.containers[0].isPaused).toBe(false);
     await world.stop();
+  });
+
+  it("does not make a volume's earlier backups expire", async () => {
+    const stack = { retention: toBackupRetention() };
+    const world = aWorld({ data: { stack, retention: toBackupRetention({ last: 1 }) } });
+    for (const _ of [1, 2]) await world.backUpOne().settle();
+    await world.stop();
+    expect(world.repository.snapshots).toHaveLength(2);
   });
 
   it("follows the stack's schedule, covers a volume without a policy, and expires as a whole", async () => {

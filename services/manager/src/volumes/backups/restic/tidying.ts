@@ -75,7 +75,12 @@ function expiredIn(
   const rules = [...volumesWithPolicies(view)].map(([name, { policy }]): readonly [string, RetentionRule] => {
     const pin = view.get('pin', name);
     const identity = pin && identityOf(pin);
-    return [name, { retention: policy.retention, identity, stack: pin?.stack, isDue: due.includes(name) }];
+    // A policy that only a top-level x-backup or an exclusion gave the volume has a retention that nobody chose.
+    const isImplied = policy.schedule === undefined && (policy.stack !== undefined || policy.excluded === true);
+    return [
+      name,
+      { retention: policy.retention, identity, stack: pin?.stack, isDue: due.includes(name) && !isImplied },
+    ];
   });
   const own = toVolumeSnapshots(snapshots).filter((one) => one.clusterId === clusterId);
   const stateTags = ['state', GOOD_TAG, snapshotTag('cluster', clusterId)];
