@@ -31,7 +31,8 @@ Backup policies stay as they are.
 By default it returns to the newest earlier revision that succeeded and was not rolled back itself.
 
 --with-data also restores the backup that "stack deploy --backup" took of that revision, as "stack restore" does.
-By default it returns to the last revision that succeeded before the newest deploy.
+By default it returns to the last revision that succeeded before the newest deploy. If an earlier release was rolled
+back without its data, it names both backups and needs --to.
 
 Examples:
   swarmctl stack rollback

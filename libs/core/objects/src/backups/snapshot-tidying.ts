@@ -115,7 +115,7 @@ export function findExpiredBackups(
  */
 export function findExpiredStackBackups(
   snapshots: readonly VolumeSnapshot[],
-  rule: Pick<RetentionRule, 'stack' | 'retention'>,
+  rule: Pick<RetentionRule, 'stack' | 'retention'> & { readonly neededId?: string | undefined },
   identities: ReadonlyMap<string, string | undefined>,
 ): readonly string[] {
   const isOfPresentData = (parts: readonly VolumeSnapshot[]): boolean => {
@@ -125,6 +125,7 @@ export function findExpiredStackBackups(
   const series = toStackBackups(snapshots).filter(({ stack, parts }) => stack === rule.stack && isOfPresentData(parts));
   const spared = [
     series.findLast(({ verified }) => verified === true),
+    series.find(({ id }) => id === rule.neededId),
     ...series.filter(({ beforeRelease }) => beforeRelease !== undefined).slice(-RELEASE_BACKUPS_MIN),
   ];
   const expired = findExpired(series, rule.retention).filter((id) => !spared.some((one) => one?.id === id));

@@ -50,6 +50,7 @@ it('expires whole backups, except the newest verified one and those before the l
   const releases = [2, 3, 4, 5].flatMap((number) => aBackup(number, { beforeRelease: number }));
   const snapshots = [...aBackup(1, { verified: true }), ...releases, ...aBackup(6), ...aBackup(7)];
   expect(findExpiredStackBackups(snapshots, RULE, IDENTITIES)).toEqual(['db2', 'files2', 'db6', 'files6']);
+  expect(findExpiredStackBackups(snapshots, { ...RULE, neededId: 'b2' }, IDENTITIES)).toEqual(['db6', 'files6']);
 });
 
 it('keeps the backups of data that was since removed and created again', () => {

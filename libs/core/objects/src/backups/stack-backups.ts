@@ -42,8 +42,8 @@ export function chooseStackBackup(
   const chosen = latest.get(clusterId) ?? (latest.size === 1 ? backups.at(-1) : undefined);
   if (chosen !== undefined) return chosen;
   if (latest.size === 0) {
-    const single = 'Backups of single volumes are listed by "swarmctl volume backups".';
-    return { problem: `There is no backup of stack "${stack}". Take one with "swarmctl stack backup". ${single}` };
+    const remedy = 'Run "swarmctl stack backups" and "swarmctl volume backups" to list all. An ID goes after --backup.';
+    return { problem: `There is no backup of stack "${stack}". ${remedy}` };
   }
   const named = [...latest.values()].map((one) => `${one.id} of cluster ${one.clusterId} (${minuteOf(one.takenAtMs)})`);
   return {

@@ -178,9 +178,9 @@ async function backUp(
 }
 
 /** Each attempt has an ID of its own, because an interrupted one may have been committed. */
-function describeWhole({ lead, volumes }: OperationGroup, revision: StackRevision | undefined): WholeBackup {
+function describeWhole({ lead, volumes, stack }: OperationGroup, revision: StackRevision | undefined): WholeBackup {
   const { beforeRelease } = BACKUP_STATE.read(lead.operation);
-  const isAwaited = revisionsOf(lead.view, revision?.stack ?? '').some(
+  const isAwaited = revisionsOf(lead.view, stack?.name ?? '').some(
     ({ number, state }) => number === beforeRelease && state === 'applying',
   );
   return {

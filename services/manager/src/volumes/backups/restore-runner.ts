@@ -87,7 +87,13 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     const isFilled = name !== named && snapshot.method === 'dump';
     const identity = isOwn ? (snapshot.identity ?? '') : isFilled ? undefined : operation.id;
     const runs = runsInBackup(view, view.get('pin', name)?.stack, snapshot);
-    return { labels, identity, dataAtMs: snapshot.takenAtMs, snapshotId: snapshot.id, runs };
+    return {
+      labels,
+      identity,
+      dataAtMs: snapshot.takenAtMs,
+      snapshotId: (operation.stack && snapshot.partOf?.id) ?? snapshot.id,
+      runs,
+    };
   });
   await run.save({ parameters: RESTORE_STATE.write({ staged }) });
 }

@@ -3,7 +3,7 @@ import type { StackBackup, StackRevision } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { revisionDigestOf } from '../../../state/revision-content.ts';
-import { revisionsOf } from '../../../state/stack-revisions.ts';
+import { revisionsOf, unsettledDeploys } from '../../../state/stack-revisions.ts';
 
 interface RevisionMark {
   readonly revision: number;
@@ -25,11 +25,14 @@ export function findRevisionOf(view: StoreView, { stack, parts }: StackBackup): 
 }
 
 export function lacksRevision({ id, stack, revision, commit }: StackBackup): RpcError {
-  const subject = revision === 0 ? 'the revision' : `revision ${revision}${commit && ` (commit ${commit})`}`;
+  const problem =
+    revision === 0
+      ? `Backup ${id} has no revision, as when its stack was not deployed. Deploy the version that fits its data`
+      : `The cluster does not have revision ${revision}${commit && ` (commit ${commit})`}, which ran when backup ${id} ` +
+        'was taken. Deploy that version of the project';
   return new RpcError(
     'failed-precondition',
-    `The cluster does not have ${subject} that ran when backup ${id} was taken. Deploy that version of the project, ` +
-      `and then run "swarmctl stack restore --data-only --backup ${id} ${stack}".`,
+    `${problem}, and then run "swarmctl stack restore --data-only --backup ${id} ${stack}".`,
   );
 }
 
@@ -44,6 +47,7 @@ export function findReleaseBackup(view: StoreView, stack: string, toNumber: numb
     state === 'succeeded' && number < (deploys[0]?.number ?? 0);
   const number = toNumber ?? revisions.find(isGood)?.number ?? (deploys[0]?.number ?? 0) - 1;
   const release = deploys.findLast((one) => one.number > number);
+  if (release !== undefined && toNumber === undefined) refuseEarlierDamage(revisions, release);
   const between = revisions.filter((one) => one.number > number && one.number < (release?.number ?? 0));
   const isOfTarget = toNumber === undefined || between.every(({ cause }) => cause === 'found');
   if (release?.backupId !== undefined && isOfTarget) return release.backupId;
@@ -53,4 +57,33 @@ export function findReleaseBackup(view: StoreView, stack: string, toNumber: numb
       : `Revision ${release.number} of stack "${stack}" was deployed without --backup.`;
   const remedy = `Choose one from "swarmctl stack backups ${stack}" for "swarmctl stack restore --backup ID".`;
   throw new RpcError('failed-precondition', `${problem} ${remedy}`);
+}
+
+/** Only the user knows whether a release that was rolled back without its data has damaged that. */
+function refuseEarlierDamage(revisions: readonly StackRevision[], { stack, number, backupId }: StackRevision): void {
+  const earlier = revisions.filter((one) => one.number < number);
+  const [first] = unsettledDeploys(earlier);
+  if (first === undefined || !earlier.some(({ state }) => state === 'succeeded')) return;
+  const command = (before: number): string => `"swarmctl stack rollback --with-data --to ${before - 1} ${stack}"`;
+  const older =
+    first.backupId === undefined
+      ? `Revision ${first.number} took no backup, so look for an older one in "swarmctl stack backups ${stack}".`
+      : `For the data from before revision ${first.number}, run ${command(first.number)}.`;
+  const newer =
+    backupId === undefined ? '' : ` For the newer data from before revision ${number}, run ${command(number)}.`;
+  throw new RpcError(
+    'failed-precondition',
+    `Revision ${first.number} of stack "${stack}" was rolled back without its data, so later backups have whatever ` +
+      `it did to that. ${older}${newer}`,
+  );
+}
+
+/** For a backup whose revision may not fit its data. */
+export function damageWarnings(view: StoreView, backup: StackBackup): readonly string[] {
+  const running = findRevisionOf(view, backup);
+  if (running?.cause !== 'rollback') return [];
+  const [first] = unsettledDeploys(revisionsOf(view, backup.stack).filter(({ number }) => number <= running.number));
+  if (first === undefined) return [];
+  const older = first.backupId === undefined ? '' : ` Backup ${first.backupId} is from before it.`;
+  return [`This backup has whatever revision ${first.number} did to the data, which was not rolled back.${older}`];
 }

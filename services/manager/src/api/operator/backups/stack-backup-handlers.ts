@@ -1,4 +1,4 @@
-import { isInScope, type Principal } from '@skep/access';
+import { isInScope, stackDenial } from '@skep/access';
 import type {
   RestoreStackRequest,
   StackBackup,
@@ -19,6 +19,7 @@ import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/stac
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { callerNameOf } from '../identity.ts';
@@ -27,7 +28,13 @@ import { failuresSinceBackup } from './backup-handlers.ts';
 import type { OperationFacts } from './backup-plan.ts';
 import { enginesFor, type RepositoryQueries, repositoryCall } from './repository-queries.ts';
 import { describeNewerData } from './restore-plan.ts';
-import { findMarkedRevision, findReleaseBackup, findRevisionOf, lacksRevision } from './restored-revision.ts';
+import {
+  damageWarnings,
+  findMarkedRevision,
+  findReleaseBackup,
+  findRevisionOf,
+  lacksRevision,
+} from './restored-revision.ts';
 import { planStackBackup, planStackVerification } from './stack-backup-plan.ts';
 import { findUndonePins, planStackRestore, planStackUndo } from './stack-restore-plan.ts';
 
@@ -43,8 +50,9 @@ export function stackBackupHandlers(
     id: random.objectId(),
     nowMs: clock.wallTimeMs(),
   });
-  /** To the caller, the backups of other stacks do not exist. */
+  /** Without a name, those of all of the caller's stacks. */
   const list = async (view: StoreView, stack: string, context: CallContext): Promise<readonly StackBackup[]> => {
+    if (stack !== '') deny(stackDenial(guard.principalOf(context), stack));
     const { snapshots } = await queries.list('', enginesFor(pool, savedPinsOf(view, stack)[0]), context.signal);
     const visible = snapshots.filter((one) => isInScope(guard.principalOf(context), one.stack));
     return toStackBackups(visible.map((one) => withVerdict(view, one)))
@@ -75,7 +83,7 @@ export function stackBackupHandlers(
 
     listStackBackups: handle(async ({ stack }, context, view) => ({
       backups: await list(view, stack, context),
-      failures: failuresOf(view, guard.principalOf(context), stack),
+      failures: failuresOf(view, stack),
     })),
 
     verifyStack: handle(async ({ stack, backup: reference }, context, view) => {
@@ -121,7 +129,13 @@ export function stackBackupHandlers(
           ? planStackRestore(restored, { ...choice, backup, usable }, facts)
           : planStackUndo(restored, facts);
         const { operation, ...rest } = plan.result();
-        const result = { ...rest, ...(backup && { backup }), ...(target && { revision: presentRevision(target) }) };
+        const warnings = [...(backup ? damageWarnings(now, backup) : []), ...rest.warnings];
+        const result = {
+          ...rest,
+          warnings,
+          ...(backup && { backup }),
+          ...(target && { revision: presentRevision(target) }),
+        };
         return validateOnly ? { kind: 'unchanged', result } : { ...plan, result: () => ({ ...result, operation }) };
       });
     }),
@@ -180,7 +194,7 @@ function refuseDoubtfulDefault(view: StoreView, stack: string, backup: StackBack
 }
 
 /** Each volume has recorded the same failures. */
-function failuresOf(view: StoreView, principal: Principal, stack: string): readonly VolumeOperation[] {
-  const [pin] = isInScope(principal, stack) ? savedPinsOf(view, stack) : [];
+function failuresOf(view: StoreView, stack: string): readonly VolumeOperation[] {
+  const [pin] = savedPinsOf(view, stack);
   return failuresSinceBackup(pin).flatMap((part) => (part.stack ? joinParts(partsOf(view, part)) : []));
 }

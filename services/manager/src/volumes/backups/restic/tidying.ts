@@ -17,6 +17,7 @@ import {
 } from '@skep/objects';
 import type { VolumePin } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
+import { revisionsOf, unsettledDeploys } from '../../../state/stack-revisions.ts';
 import { usedArtifacts } from '../artifacts/used-artifacts.ts';
 import { stackPolicies } from '../stack-volumes.ts';
 import { volumesWithPolicies } from '../volume-policies.ts';
@@ -89,9 +90,11 @@ function expiredIn(
     ...findExpiredBackups(own, new Map(rules)),
     ...[...stackPolicies(view)].flatMap(([stack, { retention }]) => {
       const pins = view.list('pin').filter((pin) => pin.stack === stack);
+      // However often a failed release is tried again, the data from before its first attempt stays.
+      const neededId = unsettledDeploys(revisionsOf(view, stack)).find(({ backupId }) => backupId)?.backupId;
       const identities = new Map(pins.map((pin) => [pin.id, identityOf(pin)]));
       return pins.some(({ id }) => due.includes(id))
-        ? findExpiredStackBackups(own, { stack, retention }, identities)
+        ? findExpiredStackBackups(own, { stack, retention, neededId }, identities)
         : [];
     }),
     ...(backups?.state === undefined ? [] : findExpired(oldestFirst(states), backups.state.retention)),
