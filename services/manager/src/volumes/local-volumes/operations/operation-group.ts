@@ -81,7 +81,7 @@ export class OperationGroup {
       );
     const results = await Promise.all(parts.map(attempt));
     if (errors.length > 0) throw errors[0];
-    return results.flat(1) as T[];
+    return results.flatMap((result) => result);
   }
 
   /** Like OperationRun.save, for all parts in one transaction. */
