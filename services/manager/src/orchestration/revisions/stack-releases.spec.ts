@@ -84,3 +84,14 @@ it('gives a backup the running revision, after recording changes by hand, and no
   await world.release(version(3), { seconds: 0 });
   expect(await running()).toBeUndefined();
 });
+
+it("fails a deploy's backup if a service changes meanwhile, because that deploy holds up any revision", async () => {
+  const world = await aWorld();
+  const request = { stack: 'shop', token: 'token', rollbackOnFailure: false, timeoutMs: 0 };
+  await world.client('Stacks').beginDeploy(request, { deadlineMs: 1_000 });
+  const running = (deployNumber) => world.releases.findRunning('shop', signal, deployNumber);
+  expect((await running(3)).revision.number).toBe(2);
+  await world.remove('shop_added');
+  expect(await running(0)).toBeUndefined();
+  await expect(running(3)).rejects.toThrow('was changed or rolled back while the deploy waited');
+});

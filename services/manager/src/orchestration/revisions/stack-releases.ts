@@ -27,7 +27,7 @@ export class RevisionReleases implements StackReleases {
     this.dependencies = dependencies;
   }
 
-  async findRunning(stack: string, signal: AbortSignal): ReturnType<StackReleases['findRunning']> {
+  async findRunning(stack: string, signal: AbortSignal, deployNumber = 0): ReturnType<StackReleases['findRunning']> {
     await this.change(stack, signal, (history) => {
       if (history.newest?.watch === undefined) recordUnjudged(history);
     });
@@ -38,7 +38,11 @@ export class RevisionReleases implements StackReleases {
     // A deploy that has not changed anything yet.
     const isUntouched = newest.state === 'applying' && newest.cause === 'deploy';
     if (isUntouched && !previous?.content) return {};
-    return isUntouched && previous && isRunning(history, previous) ? { revision: previous } : undefined;
+    if (isUntouched && previous && isRunning(history, previous)) return { revision: previous };
+    if (!isUntouched || newest.number !== deployNumber) return undefined;
+    throw new OperationFailure(
+      'A service was changed or rolled back while the deploy waited for its backup. Deploy again.',
+    );
   }
 
   isHealthy(stack: string): boolean {

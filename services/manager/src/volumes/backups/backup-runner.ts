@@ -115,7 +115,7 @@ async function releaseUsers(group: OperationGroup): Promise<void> {
 async function awaitRunningRevision(run: OperationRun, stack: string): Promise<StackRevision | undefined> {
   let running: { readonly revision?: StackRevision } | undefined;
   const isSettled = async (): Promise<boolean> => {
-    running = await run.context.releases.findRunning(stack, run.signal);
+    running = await run.context.releases.findRunning(stack, run.signal, BACKUP_STATE.read(run.operation).beforeRelease);
     run.reportWait(running ? undefined : `the release of ${stack} to end`);
     return running !== undefined;
   };

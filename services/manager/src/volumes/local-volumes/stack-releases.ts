@@ -4,8 +4,15 @@ import type { RestoredRelease } from './operations/operation-state.ts';
 
 /** What the backups and restores of a stack need from its revisions. Each step can be repeated. */
 export interface StackReleases {
-  /** Records the present services if no revision has them. Undefined while a release or a migration is under way. */
-  findRunning(stack: string, signal: AbortSignal): Promise<{ readonly revision?: StackRevision } | undefined>;
+  /**
+   * Records the present services if no revision has them. Undefined while a release or a migration is under way.
+   * Rejects with OperationFailure if only the end of the deploy `deployNumber`, which waits for the caller, would help.
+   */
+  findRunning(
+    stack: string,
+    signal: AbortSignal,
+    deployNumber?: number,
+  ): Promise<{ readonly revision?: StackRevision } | undefined>;
   /** Whether the newest revision has succeeded, and all services are healthy. */
   isHealthy(stack: string): boolean;
   /** Names the backup in the revision, if its deploy still waits for that. */
