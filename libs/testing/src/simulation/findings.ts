@@ -15,6 +15,8 @@ export type CheckerName =
   | 'containers'
   | 'volumes'
   | 'volume-operations'
+  | 'stack-backups'
+  | 'stack-restores'
   | 'releases'
   | 'outages'
   | 'stalls'

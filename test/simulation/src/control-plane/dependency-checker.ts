@@ -47,15 +47,17 @@ export class DependencyChecker {
     }
   }
 
-  private noteTask({ serviceName, status }: Task): void {
+  private noteTask({ serviceName, status, jobIteration }: Task): void {
     if (compareTaskStates(status.state, 'starting') >= 0 && !isTerminal(status.state))
       this.met.started.add(serviceName);
     if (status.state === 'complete') this.met.started.add(serviceName);
+    if (status.state === 'complete' && jobIteration === undefined) this.met.completed.add(serviceName);
     if (status.state === 'running') this.met.healthy.add(serviceName);
   }
 
-  private noteRuns({ spec, jobStatus }: Service): void {
-    if (jobStatus?.runs.some((run) => run.state === 'succeeded') !== true) return;
+  private noteRuns({ spec, jobStatus, skippedSpecVersion }: Service): void {
+    // A rollback counts a migration as completed.
+    if (skippedSpecVersion === undefined && jobStatus?.runs.some((run) => run.state === 'succeeded') !== true) return;
     for (const names of Object.values(this.met)) names.add(spec.annotations.name);
   }
 }

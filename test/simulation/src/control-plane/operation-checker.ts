@@ -76,7 +76,9 @@ export class OperationChecker {
     this.volumes.checkPinned(name, `${subject} its copy is`);
     // A failed move may say that another one takes the volume back.
     const wanted = kind !== 'backup' && (hasSucceeded || pin.operation) ? targetNodeId : sourceNodeId;
-    if (nodeId !== wanted && machineIn(this.truth, nodeId) !== undefined) {
+    // A released volume gets a node when its next task does, also during a verification.
+    const isPlacedAnew = noun === 'verification' && wanted === '';
+    if (nodeId !== wanted && !isPlacedAnew && machineIn(this.truth, nodeId) !== undefined) {
       this.report(`${subject} the volume is on ${nodeId} instead of ${wanted}`);
     }
     if (noun === 'verification') this.verified(name, operation);

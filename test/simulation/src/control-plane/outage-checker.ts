@@ -4,7 +4,7 @@ import { isJob, resolveReplicas, stackOfSpec } from '@skep/objects';
 import { stackRestoreOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { containersIn, type FoundContainer, machineIn, type PlaneTruth } from './plane-truth.ts';
-import { BROKEN_IMAGES } from './sim-image.ts';
+import { BROKEN_IMAGES, isMigration } from './sim-image.ts';
 
 /** The minute that the product excuses, and REPORT_MS. */
 const OUTAGE_MS_MAX = 90_000;
@@ -67,7 +67,7 @@ export class OutageChecker {
     const { view, nowMs } = this.truth;
     const tasks = view().tasksOfService(id);
     const wantedCount = resolveReplicas(spec.mode) ?? tasks.filter((task) => task.desiredState === 'running').length;
-    if (isJob(spec.mode) || wantedCount === 0) return false;
+    if (isJob(spec.mode) || isMigration(spec.task.container.image) || wantedCount === 0) return false;
     return !tasks.some(({ id: taskId, nodeId, status }) => {
       const container = containers.find((one) => one.taskId === taskId);
       if (container?.isRunning === true && !BROKEN_IMAGES.includes(container.image)) return true;

@@ -2,6 +2,7 @@ import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { meetsAll, obstacleTo } from './placement-rules.ts';
+import { isMigration } from './sim-image.ts';
 import type { SimLoad } from './sim-load.ts';
 import type { SimWorker } from './sim-worker.ts';
 
@@ -114,6 +115,8 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
       (run?.state === 'succeeded' || isLost) && run.specVersion === service.specVersion && live.length === 0;
     return isDone || (live.length > 0 && live.every((task) => hasNowhereToGo(task, view)));
   }
+  // The deploy that repairs its stack succeeds only after it.
+  if (isMigration(service.spec.task.container.image)) return live.length === 0;
   const wanted = wantedSlots(service, view);
   const slots = new Set(live.map(({ slot, nodeId }) => (slot === 0 ? nodeId : slot)));
   if (slots.size !== wanted) return false;

@@ -1,5 +1,5 @@
 import type { VolumePin } from '@skep/contracts';
-import { OperationRun, ReleaseJudge, RevisionReleases, SnapshotWriter } from '@skep/manager/leadership';
+import { OperationGroup, OperationRun, ReleaseJudge, RevisionReleases, SnapshotWriter } from '@skep/manager/leadership';
 import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
@@ -49,7 +49,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'leaves what an earlier life of it has started',
-    foundBy: { checker: 'liveness', seed: 16, text: /a container of task/ },
+    foundBy: { checker: 'liveness', seed: 11, text: /a container of task/ },
     scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'sweep', () => {
@@ -73,7 +73,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'lets a task start beside the previous writer of its volume',
-    foundBy: { checker: 'volumes', seed: 14, text: /both write/ },
+    foundBy: { checker: 'volumes', seed: 23, text: /both write/ },
     scenario: 'services',
     install: () => {
       const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
@@ -95,7 +95,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'places a task without regard to its volume',
-    foundBy: { checker: 'volumes', seed: 3, text: /without \d+ rows/ },
+    foundBy: { checker: 'volumes', seed: 2, text: /without \d+ rows/ },
     scenario: 'services',
     install: () => replaceMethod(VolumeNeeds, 'for', () => () => undefined),
   },
@@ -103,8 +103,14 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
     name: 'gives up a restore in the middle of its swap',
     foundBy: { checker: 'volumes', seed: 3, text: /the restore of \S+ has failed/ },
     scenario: 'stacks',
-    install: () =>
-      replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
+    install: () => {
+      // Only `maybeBeginReversal` asks for both phases. It would take the swap back.
+      const restoreGroup = replaceMethod(OperationGroup.prototype, 'isIn', (isIn) => {
+        return function spoiled(this: OperationGroup, ...phases) {
+          return !(phases.includes('installing') && phases.includes('reverting')) && isIn.call(this, ...phases);
+        };
+      });
+      const restoreRun = replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
         return function spoiled(this: OperationRun) {
           const nodeId = find.call(this);
           // Waiting two minutes for the node first would only make it rarer.
@@ -112,11 +118,16 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
             this.fail(new Error('Its node was unreachable.'));
           return nodeId;
         };
-      }),
+      });
+      return () => {
+        restoreRun();
+        restoreGroup();
+      };
+    },
   },
   {
     name: 'takes a restore back without looking for new writes',
-    foundBy: { checker: 'volumes', seed: 1, text: /a failed restore of volume \S+ drops the rows/ },
+    foundBy: { checker: 'volumes', seed: 2, text: /a failed restore of volume \S+ drops the rows/ },
     scenario: 'restores',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -128,7 +139,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'keeps no record of the restore of an empty volume',
-    foundBy: { checker: 'volume-operations', seed: 18, text: /an undo covers/ },
+    foundBy: { checker: 'volume-operations', seed: 19, text: /an undo covers/ },
     scenario: 'restores',
     install: () =>
       spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
@@ -141,7 +152,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 247, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 7, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
@@ -158,12 +169,36 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "restores a stack's data without its revision",
-    foundBy: { checker: 'stack-restores', seed: 1, text: /in the phase starting/ },
+    foundBy: { checker: 'stack-restores', seed: 1, text: /runs \S+ while volume \S+ has the restored data/ },
     scenario: 'applications',
     install: () =>
       replaceMethod(RevisionReleases.prototype, 'restore', (restore) => {
         return function spoiled(this: RevisionReleases, operation, { number: _, ...release }, signal) {
           return restore.call(this, operation, release, signal);
+        };
+      }),
+  },
+  {
+    name: "swaps only the first of a stack's volumes",
+    foundBy: { checker: 'stack-restores', seed: 2, text: /has the former data/ },
+    scenario: 'applications',
+    install: () =>
+      replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
+        return function spoiled(this: OperationRun, nodeId, spec, options) {
+          const isSkipped = spec.role === 'install' && this.operation.stack && !this.operation.id.endsWith('p0');
+          return run.call(this, nodeId, isSkipped ? { ...spec, role: 'nothing' } : spec, options);
+        };
+      }),
+  },
+  {
+    name: "keeps the first copy of one of a stack's volumes",
+    foundBy: { checker: 'stack-backups', seed: 1, text: /has row \d+ of/ },
+    scenario: 'applications',
+    install: () =>
+      replaceMethod(SnapshotWriter.prototype, 'saveVolume', (save) => {
+        return async function spoiled(this: SnapshotWriter, volume, pass, options) {
+          if (pass.kind === 'final' && volume.endsWith('_uploads')) return pass.first;
+          return await save.call(this, volume, pass, options);
         };
       }),
   },
@@ -187,7 +222,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a superseded deploy for a failed one',
-    foundBy: { checker: 'releases', seed: 6, text: /the rollback of \S+ undoes/ },
+    foundBy: { checker: 'releases', seed: 1, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(ReleaseJudge.prototype, 'conclude', (conclude) => {

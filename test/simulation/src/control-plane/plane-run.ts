@@ -32,6 +32,7 @@ import { createApiClient } from './sim-api.ts';
 import { SimLog } from './sim-log.ts';
 import { replaceOutside } from './sim-outside.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
+import { StackBackupChecker } from './stack-backup-checker.ts';
 import { StackRestoreChecker } from './stack-restore-checker.ts';
 import { StackUsers } from './stack-users.ts';
 import { StallChecker } from './stall-checker.ts';
@@ -57,8 +58,18 @@ const LOOK_AFTER_PERIOD_MS = 5_000;
 const AIM_AT_PHASE = { chance: 0.05, fromMs: 0, untilMs: 2_000 };
 /** The directories are renamed at about this time after the phase has begun. */
 const AIM_AT_SWAP = { chance: 0.6, fromMs: 900, untilMs: 1_600 };
-/** For each part of a stack's operation. Some phases last only a few commits. */
-const AIM_AT_LEADER = { chance: 0.08, untilMs: 300 };
+/** By phase of a stack's backup or restore: the chance for each volume, and about how long the phase lasts. */
+const AIM_AT_STACK: Readonly<Record<string, { readonly chance: number; readonly untilMs: number }>> = {
+  'final-copy': { chance: 0.1, untilMs: 1_000 },
+  finishing: { chance: 0.1, untilMs: 1_000 },
+  installing: { chance: 0.2, untilMs: 1_600 },
+  releasing: { chance: 0.2, untilMs: 200 },
+  reverting: { chance: 0.4, untilMs: 4_000 },
+  withdrawing: { chance: 0.4, untilMs: 2_000 },
+};
+/** Of the faults that are aimed at those phases. */
+const LEADER_SHARE_OF_STACKS = 0.6;
+const STACK_FAULTS = ['cut-off', 'crash', 'worker-restart', 'engine-restart', 'node-removed'] as const;
 /** Otherwise few runs would get through a series of operations. */
 const AIM_SHARE_OF_RESTORES = 0.1;
 /** The longer one outlasts an operation's patience with a node. */
@@ -86,6 +97,8 @@ const FAULTS = [
   'node-relabelled',
   'node-resized',
 ] as const;
+
+type Fault = (typeof FAULTS | typeof STALLS)[number];
 
 export interface PlaneResult {
   readonly seed: number;
@@ -139,6 +152,7 @@ class PlaneRun {
   private readonly volumeChecker: VolumeChecker;
   private readonly operationChecker: OperationChecker;
   private readonly releaseChecker: ReleaseChecker;
+  private readonly stackBackupChecker: StackBackupChecker;
   private readonly stackRestoreChecker: StackRestoreChecker;
   private readonly outageChecker: OutageChecker;
   private readonly leaders: PlaneLeaders;
@@ -169,7 +183,7 @@ class PlaneRun {
       logger: (process) => this.logger(process),
       onLead: (name) => {
         this.scheduleChecker.leaderChanged(name);
-        if (name === undefined) return;
+        if (name === undefined) return this.stackRestoreChecker.leaderLost();
         this.mark('lead', name);
         this.containerChecker.leaderChanged();
         this.releaseChecker.leaderChanged();
@@ -185,7 +199,8 @@ class PlaneRun {
     this.volumeChecker = volumeChecker;
     this.operationChecker = new OperationChecker(truth, volumeChecker, this.repository);
     this.releaseChecker = new ReleaseChecker(truth);
-    this.stackRestoreChecker = new StackRestoreChecker(truth);
+    this.stackBackupChecker = new StackBackupChecker(truth, this.repository);
+    this.stackRestoreChecker = new StackRestoreChecker(truth, this.stackBackupChecker);
     this.outageChecker = new OutageChecker(truth);
     this.machines = new PlaneMachines({
       scheduler: this.scheduler,
@@ -265,6 +280,7 @@ class PlaneRun {
     this.volumeChecker.committed(commit);
     this.operationChecker.committed(commit);
     this.releaseChecker.committed(commit);
+    this.stackBackupChecker.committed(commit);
     this.stackRestoreChecker.committed(commit);
     this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
     this.leaders.tell(commit);
@@ -310,26 +326,21 @@ class PlaneRun {
   /** The operation has just entered a phase. */
   private maybeAim({ phase, sourceNodeId, targetNodeId, stack }: VolumeOperation): void {
     const { random, scheduler } = this;
-    if (stack !== undefined && random.chance(AIM_AT_LEADER.chance)) {
-      return void scheduler.schedule(random.nextInt(0, AIM_AT_LEADER.untilMs), undefined, () => {
-        if (this.isCalm) return;
-        this.mark('aimed-at-leader', phase);
-        this.leaders.depose();
-      });
-    }
-    const { chance, fromMs, untilMs } = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
-    if (!random.chance(this.scenario === 'restores' || stack ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
+    const ofVolume = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
+    const { chance, fromMs, untilMs } = stack ? { ...AIM_AT_PHASE, ...AIM_AT_STACK[phase] } : ofVolume;
+    if (!random.chance(this.scenario === 'restores' ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
     scheduler.schedule(random.nextInt(fromMs, untilMs), undefined, () => {
       const worker = this.machines.find(random.pick([sourceNodeId, targetNodeId || sourceNodeId]));
       if (this.isCalm || worker === undefined) return;
       this.mark('aimed-fault', `${phase} ${worker.nodeId}`);
-      if (random.chance(0.5)) worker.partition(random.pick(AIMED_CUT_MS));
-      else this.inflict(worker);
+      if (stack && random.chance(LEADER_SHARE_OF_STACKS)) this.inflict(worker, ['leader-killed']);
+      else if (random.chance(stack ? 0.2 : 0.5)) worker.partition(random.pick(AIMED_CUT_MS));
+      else this.inflict(worker, stack && STACK_FAULTS);
     });
   }
 
-  private inflict(worker = this.random.pick(this.machines.all)): void {
-    const fault = this.random.pick(this.scenario === 'stalls' ? STALLS : FAULTS);
+  private inflict(worker = this.random.pick(this.machines.all), faults?: readonly Fault[]): void {
+    const fault = this.random.pick(faults ?? (this.scenario === 'stalls' ? STALLS : FAULTS));
     // The engine says itself what became of it.
     if (fault !== 'meddle') this.mark(fault, worker.nodeId);
     switch (fault) {

@@ -3,6 +3,9 @@ import type { StoreView } from '@skep/store';
 import type { Findings } from '@skep/testing/simulation';
 import type { SimWorker } from './sim-worker.ts';
 
+/** A machine that has been in touch for so long has reported what it knows, and stopped what it was told to. */
+export const QUIET_MS = 20_000;
+
 /** What a checker can see of a run, and where it reports. */
 export interface PlaneTruth {
   readonly findings: Findings;
@@ -34,4 +37,16 @@ export function containersIn({ machines }: PlaneTruth): readonly FoundContainer[
 
 export function machineIn({ machines }: Pick<PlaneTruth, 'machines'>, nodeId: string): SimWorker | undefined {
   return machines().find((machine) => machine.nodeId === nodeId);
+}
+
+/** What a node's engine has in a volume. */
+export function textIn(truth: PlaneTruth, nodeId: string, name: string): string | undefined {
+  return machineIn(truth, nodeId)?.engineApi.disk.volumes.get(name);
+}
+
+/** Of all services. */
+export function imagesIn({ view }: PlaneTruth): readonly string[] {
+  return view()
+    .list('service')
+    .map(({ spec }) => spec.task.container.image);
 }

@@ -6,8 +6,8 @@ import { scenarioOf } from './scenarios.ts';
 import { createLeader, NOT_SIMULATED } from './sim-leader.ts';
 import { SimLog, TermStore } from './sim-log.ts';
 
-/** One of each scenario, outside of the range of plane-seeds.spec.ts. */
-const SEEDS = [1_000, 1_001, 1_002];
+/** Each of another scenario, and outside of the range of plane-seeds.spec.ts. */
+const SEEDS = [1_000, 1_001, 1_002, 1_014];
 
 const results = new Map<number, PlaneResult>();
 

@@ -2,11 +2,9 @@ import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { type StackRequest, stackOf } from '@skep/deploy';
 import { isTerminal, resolveReplicas } from '@skep/objects';
 import type { CommitEvent, EventOf } from '@skep/store';
-import { containersIn, type PlaneTruth } from './plane-truth.ts';
-import { isBroken } from './sim-image.ts';
+import { containersIn, type PlaneTruth, QUIET_MS } from './plane-truth.ts';
+import { isBroken, isMigration } from './sim-image.ts';
 
-/** A machine that has been in touch for so long has reported what it knows, and stopped what it was told to. */
-const QUIET_MS = 20_000;
 /** A verdict and a task's end that are proposed within this time of each other can be committed in either order. */
 const COMMIT_MS = 200;
 
@@ -179,6 +177,8 @@ export class ReleaseChecker {
     const containers = containersIn(this.truth);
     for (const spec of specs) {
       const { name } = spec.annotations;
+      // The services that wait for it stand for it.
+      if (isMigration(imageOf(spec))) continue;
       const tasks = view.tasksOfService(view.byName('service', name)?.id ?? '');
       const serving = tasks.filter(({ id, status, spec: { container } }) => {
         const isRunning = containers.some((one) => one.taskId === id && one.isRunning);

@@ -14,11 +14,16 @@ export const MOUNT_TARGETS = { database: '/data', worker: '/shared', spool: '/sp
 export const DAMAGED_ROW = 'damaged,';
 
 const CRASH_MS_MAX = 2_000;
+const MIGRATION_MS_MAX = 3_000;
 const JOB_MS_MAX = 10_000;
 const JOB_FAILURE_CHANCE = 0.1;
 
 export function isBroken({ container }: Pick<TaskSpec, 'container'>): boolean {
   return BROKEN_IMAGES.includes(container.image);
+}
+
+export function isMigration(image: string): boolean {
+  return image.startsWith('migrate:');
 }
 
 export function canBePulled(image: string): boolean {
@@ -31,6 +36,7 @@ export function drawEnd(
   { spec, jobIteration }: Task,
 ): { readonly exitCode: number; readonly afterMs: number } | undefined {
   if (spec.container.image === CRASHING_IMAGE) return { exitCode: 1, afterMs: random.nextFloat() * CRASH_MS_MAX };
+  if (isMigration(spec.container.image)) return { exitCode: 0, afterMs: random.nextInt(1_000, MIGRATION_MS_MAX) };
   if (jobIteration === undefined) return undefined;
   return { exitCode: random.chance(JOB_FAILURE_CHANCE) ? 1 : 0, afterMs: random.nextFloat() * JOB_MS_MAX };
 }

@@ -1,5 +1,5 @@
 import type { SeededRandom } from '@skep/base';
-import type { ServiceSpec } from '@skep/contracts';
+import type { Dependencies, DependencyCondition, ServiceSpec } from '@skep/contracts';
 import type { StackRequest } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL, toBackupRetention } from '@skep/objects';
 import { BROKEN_IMAGES, MOUNT_TARGETS } from './sim-image.ts';
@@ -13,14 +13,13 @@ interface Member {
 
 /**
  * The file of one stack: a database with a volume, a web service, and at times a global agent. In a large file, a
- * worker shares that volume, and the database has a second one. An application has a service with uploads instead.
+ * worker shares that volume, and the database has a second one.
  */
 export class StackFile {
   readonly stack: string;
   readonly volume: string;
   readonly spool: string | undefined;
-  private readonly random: SeededRandom;
-  private readonly hasUploads: boolean;
+  protected readonly random: SeededRandom;
   private readonly failureAction: 'pause' | 'rollback';
   private readonly hasSchedule: boolean;
   private readonly members: Record<'db' | 'web', Member> = {
@@ -28,16 +27,15 @@ export class StackFile {
     web: { name: 'web', image: 'web:0' },
   };
   private replicas = 2;
-  private count = 0;
+  protected count = 0;
 
-  constructor(stack: string, random: SeededRandom, kind: 'small' | 'large' | 'application') {
+  constructor(stack: string, random: SeededRandom, isLarge: boolean) {
     this.stack = stack;
     this.volume = `${stack}_rows`;
-    this.spool = kind === 'large' ? `${stack}_spool` : undefined;
-    this.hasUploads = kind === 'application';
+    this.spool = isLarge ? `${stack}_spool` : undefined;
     this.random = random;
     this.failureAction = random.pick(['pause', 'rollback'] as const);
-    this.hasSchedule = random.chance(0.3) && !this.hasUploads;
+    this.hasSchedule = random.chance(0.3);
   }
 
   /** Makes one change. One that breaks a service, or adds the agent, lasts for this deploy only. */
@@ -64,8 +62,7 @@ export class StackFile {
 
   private toRequest({ db, web }: StackFile['members'], others: readonly ServiceSpec[]): StackRequest {
     const specs = [this.databaseOf(db), this.specOf(web, this.replicas, 'start-first'), ...this.workers(), ...others];
-    const services = specs.map((spec) => ({ spec, modePlace: 'compose.yaml:1:1' }));
-    return { stack: this.stack, prune: true, desired: { networks: [], volumes: [], files: [], services } };
+    return requestOf(this.stack, specs);
   }
 
   private databaseOf(member: Member): ServiceSpec {
@@ -79,7 +76,6 @@ export class StackFile {
 
   private workers(): readonly ServiceSpec[] {
     const spec = this.specOf({ name: 'worker', image: 'worker:0' }, 1, 'stop-first');
-    if (this.hasUploads) return [withVolumes(spec, { [`${this.stack}_uploads`]: MOUNT_TARGETS.worker })];
     return this.spool === undefined ? [] : [withVolumes(spec, { [this.volume]: MOUNT_TARGETS.worker })];
   }
 
@@ -89,7 +85,7 @@ export class StackFile {
     return { ...spec, mode: { kind: 'global' }, task: { ...spec.task, restart } };
   }
 
-  private specOf({ name, image }: Member, replicas: number, order: 'start-first' | 'stop-first'): ServiceSpec {
+  protected specOf({ name, image }: Member, replicas: number, order: 'start-first' | 'stop-first'): ServiceSpec {
     const { stack, failureAction } = this;
     const labels = { [STACK_LABEL]: stack };
     const { task } = emptyServiceSpec(name, image);
@@ -106,6 +102,50 @@ export class StackFile {
       rollback: { ...update, failureAction: 'pause' },
     };
   }
+}
+
+/** A database, a store of uploads, and a web service that waits for a migration. A release changes every image. */
+export class ApplicationFile extends StackFile {
+  private readonly isJob = this.random.chance(0.3);
+  private readonly method = this.random.pick(['pause', 'stop'] as const);
+
+  override edit(): { readonly edit: string; readonly request: StackRequest } {
+    if (this.count === 0 || this.random.chance(0.85)) return { edit: 'image', request: this.renew() };
+    return { edit: 'break', request: this.renew(this.random.pick(BROKEN_IMAGES)) };
+  }
+
+  override renew(webImage?: string): StackRequest {
+    this.count += 1;
+    const { stack, volume, method } = this;
+    const single = (name: string): ServiceSpec =>
+      this.specOf({ name, image: `${name}:${this.count}` }, 1, 'stop-first');
+    const after = (name: string, condition: DependencyCondition): Dependencies => ({
+      services: [{ service: `${stack}_${name}`, condition }],
+    });
+    const { annotations, task } = single('migrate');
+    const web = this.specOf({ name: 'web', image: webImage ?? `web:${this.count}` }, 2, 'start-first');
+    return requestOf(stack, [
+      {
+        ...withVolumes(single('db'), { [volume]: MOUNT_TARGETS.database }),
+        backups: {
+          items: [{ volume, method, dumpCommand: [], restoreCommand: [], retention: toBackupRetention({ last: 2 }) }],
+        },
+      },
+      withVolumes(single('files'), { [`${stack}_uploads`]: MOUNT_TARGETS.worker }),
+      {
+        annotations,
+        mode: this.isJob ? { kind: 'replicated-job' } : { kind: 'replicated', replicas: 1 },
+        task: { ...task, restart: { condition: 'none', maxAttempts: 0, windowMs: 0 } },
+        dependsOn: after('db', 'healthy'),
+      },
+      { ...web, dependsOn: after('migrate', 'completed') },
+    ]);
+  }
+}
+
+function requestOf(stack: string, specs: readonly ServiceSpec[]): StackRequest {
+  const services = specs.map((spec) => ({ spec, modePlace: 'compose.yaml:1:1' }));
+  return { stack, prune: true, desired: { networks: [], volumes: [], files: [], services } };
 }
 
 function withVolumes(spec: ServiceSpec, targets: Readonly<Record<string, string>>): ServiceSpec {

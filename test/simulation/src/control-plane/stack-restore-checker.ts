@@ -1,94 +1,201 @@
-import type { VolumeOperation } from '@skep/contracts';
-import { stackOf } from '@skep/deploy';
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { isTerminal } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
-import { containersIn, type PlaneTruth } from './plane-truth.ts';
+import { containersIn, imagesIn, type PlaneTruth, QUIET_MS, textIn } from './plane-truth.ts';
+import { BROKEN_IMAGES, isMigration } from './sim-image.ts';
+import type { StackBackupChecker } from './stack-backup-checker.ts';
 
-/** A machine that has been in touch for so long has stopped what it was told to. */
-const QUIET_MS = 20_000;
-
+/** Covers an election. Much longer, and a user would nearly always have begun something else. */
+const STOPPED_MS_MAX = 5_000;
 /** The phases in which some volumes may have the restored data, and others not. */
 const SWAPPING = ['installing', 'releasing'];
 
-/** Checks that the parts of a stack's operation end as one, and that only the code which fits the data runs on it. */
+type Side = 'former' | 'restored';
+
+/** Data, and the code that belongs to it. */
+interface Version {
+  /** By volume. */
+  readonly texts: Map<string, string>;
+  readonly images: Set<string>;
+}
+
+interface Restore extends Record<Side, Version> {
+  readonly id: string;
+  readonly begunAtMs: number;
+  /** It has written a revision, so the former code changes no more. */
+  hasReleased: boolean;
+  /** A user has chosen a new image since it began. */
+  isOvertaken: boolean;
+  hasEnded: boolean;
+}
+
+/** Compares the data and the code on the engines with the stack's latest restore or undo. For runs with one stack. */
 export class StackRestoreChecker {
   private readonly truth: PlaneTruth;
-  /** By backup ID: the stack's images when it was committed. */
-  private readonly saved = new Map<string, readonly string[]>();
-  /** By operation: the stack's images while its volumes were swapped. */
-  private readonly former = new Map<string, readonly string[]>();
-  /** Those of the latest restore that succeeded, to which an undo returns. */
-  private undone: readonly string[] | undefined;
+  private readonly backups: StackBackupChecker;
+  private readonly seenImages = new Set<string>();
+  private restore: Restore | undefined;
+  /** What an undo must bring back. */
+  private replaced: Version = { texts: new Map(), images: new Set() };
+  /** By image of a migration: when it first completed, in wall time. */
+  private readonly migratedAtMs = new Map<string, number>();
+  /** By service: since when it has had no task that is to run. */
+  private stoppedAtMs = new Map<string, number>();
 
-  constructor(truth: PlaneTruth) {
+  constructor(truth: PlaneTruth, backups: StackBackupChecker) {
     this.truth = truth;
+    this.backups = backups;
   }
 
   committed({ events }: CommitEvent): void {
     for (const event of events) {
-      if (event.kind !== 'pin' || event.action !== 'updated') continue;
-      const [before, after] = [event.previous.operation, event.object.operation];
-      if (before?.stack === undefined) continue;
-      const { id, name } = before.stack;
-      if (after === undefined) this.ended(id, event.object.history?.items[0]);
-      else if (after.phase === before.phase) continue;
-      else if (after.phase === 'finishing' || after.phase === 'releasing') this.former.set(id, this.imagesOf(name));
-      else if (after.phase === 'tidying') this.saved.set(after.parameters['backup'] ?? '', this.former.get(id) ?? []);
-      if (after !== undefined) this.truth.mark(`stack-${after.kind}-${after.phase}`, id);
+      if (event.kind === 'pin' && event.action !== 'removed') {
+        this.notePin(event.object, event.action === 'updated' ? event.previous.operation : undefined);
+      }
+      if (event.kind === 'task' && event.object.status.state === 'complete') {
+        const { image } = event.object.spec.container;
+        this.migratedAtMs.set(image, this.migratedAtMs.get(image) ?? this.truth.wallTimeMs());
+      }
+      if (event.kind === 'service') this.noteImage(event.object.spec.task.container.image);
+      const isRelease = event.kind === 'revision' && event.object.restoredData?.operationId === this.restore?.id;
+      if (isRelease && this.restore !== undefined) this.restore.hasReleased = true;
     }
+    if (this.restore?.hasReleased !== false) return;
+    // A failed deploy may still be rolled back, or have left tasks of the version before it.
+    const live = this.truth
+      .view()
+      .list('task')
+      .flatMap(({ status, spec }) => (isTerminal(status.state) ? [] : spec.container.image));
+    for (const image of [...imagesIn(this.truth), ...live]) this.restore.former.images.add(image);
   }
 
   /** To be called now and then. */
   look(): void {
+    const { restore } = this;
+    if (restore === undefined || restore.isOvertaken) return;
+    this.checkCode(restore);
+    this.checkResumed(restore);
+  }
+
+  /** The next leader gets its own time. The marks show which phases have met such a change. */
+  leaderLost(): void {
+    this.stoppedAtMs.clear();
+    for (const { id, operation } of this.truth.view().list('pin')) {
+      if (operation?.stack !== undefined) this.truth.mark(`leader-lost-${operation.phase}`, id);
+    }
+  }
+
+  private noteImage(image: string): void {
+    const isNew = !this.seenImages.has(image);
+    if (isNew && this.restore !== undefined) this.restore.isOvertaken = true;
+    this.seenImages.add(image);
+  }
+
+  private notePin({ id: name, operation, history }: VolumePin, before: VolumeOperation | undefined): void {
+    const ended = history?.items.find(({ id }) => id === before?.id && id !== operation?.id);
+    if (ended?.kind === 'restore' && ended.stack !== undefined) this.ended(ended);
+    if (operation?.kind !== 'restore' || operation.stack === undefined) return;
+    if (this.restore?.id !== operation.stack.id) this.restore = this.begin(operation.stack.id, operation);
+    if (operation.phase === before?.phase) return;
+    this.truth.mark(`stack-restore-${operation.phase}`, name);
+    if (operation.phase !== 'installing') return;
+    const { backupId } = releaseOf(operation);
+    const { former, restored } = this.restore;
+    former.texts.set(name, textIn(this.truth, operation.sourceNodeId, name) ?? '');
+    restored.texts.set(name, backupId ? this.backups.dataOf(backupId, name) : (this.replaced.texts.get(name) ?? ''));
+  }
+
+  private begin(id: string, operation: VolumeOperation): Restore {
+    const { number, backupId } = releaseOf(operation);
+    const former: Version = { texts: new Map(), images: new Set() };
+    const returning = backupId === '' ? this.replaced.images : this.backups.imagesOf(backupId);
+    const restored: Version = { texts: new Map(), images: number === undefined ? former.images : new Set(returning) };
+    const flags = { hasReleased: false, isOvertaken: false, hasEnded: false };
+    return { id, begunAtMs: this.truth.wallTimeMs(), former, restored, ...flags };
+  }
+
+  private ended(operation: VolumeOperation): void {
+    const { restore } = this;
+    if (restore === undefined || restore.hasEnded) return;
+    restore.hasEnded = true;
+    const { state, error } = operation;
+    const { number, backupId } = releaseOf(operation);
+    const noun = backupId === '' ? 'undo' : number === undefined ? 'data-restore' : 'restore';
+    this.truth.mark(`stack-${noun}-${state}`, `${restore.id} ${error}`);
+    const pins = this.truth.view().list('pin');
+    const parts = pins.flatMap((pin) => [pin.operation ?? [], pin.history?.items ?? []].flat());
+    const other = parts.find((one) => one.stack?.id === restore.id && one.state !== state);
+    if (other !== undefined) this.report(`the parts of one ${noun} are ${state} and ${other.state}`);
+    const wrong = state === 'succeeded' ? 'former' : 'restored';
+    const name = this.findVolumeWith(restore, wrong);
+    if (name !== undefined) this.report(`the ${noun} has ${state}, and volume ${name} has the ${wrong} data`);
+    if (state === 'succeeded') this.replaced = restore.former;
+  }
+
+  /** A node that is or was away may not have heard that its tasks are to stop. */
+  private checkCode(restore: Restore): void {
     const { view, nowMs } = this.truth;
-    const part = view()
-      .list('pin')
-      .find(({ operation }) => operation?.stack && operation.kind === 'restore')?.operation;
-    const allowed = part && this.allowedImages(part);
-    if (part === undefined || allowed === undefined) return;
-    const wrong = containersIn(this.truth).find(({ isRunning, machine, taskId, image }) => {
-      const isCopy = view().get('task', taskId)?.serviceName.startsWith('skep-') === true;
-      return isRunning && !isCopy && machine.isInTouchSince(nowMs() - QUIET_MS) && !allowed.includes(image);
+    const phase =
+      view()
+        .list('pin')
+        .find(({ operation }) => operation?.stack?.id === restore.id)?.operation?.phase ?? '';
+    const inPlace = (['former', 'restored'] as const).map(
+      (side) => [side, this.findVolumeWith(restore, side)] as const,
+    );
+    for (const { machine, taskId, image, isRunning } of containersIn(this.truth)) {
+      if (!isRunning) continue;
+      const createdAtMs = view().get('task', taskId)?.meta.createdAtMs ?? 0;
+      if (createdAtMs > Math.max(restore.begunAtMs, this.migratedAtMs.get(image) ?? Infinity)) {
+        this.report(`the migration ${image} runs again in task ${taskId}`);
+      }
+      if (!machine.isInTouchSince(nowMs() - QUIET_MS)) continue;
+      if (SWAPPING.includes(phase)) this.report(`task ${taskId} runs ${image} in the phase ${phase} of a restore`);
+      // A broken image belongs to several versions.
+      if (BROKEN_IMAGES.includes(image)) continue;
+      for (const [side, name] of inPlace) {
+        if (name === undefined || restore[side].images.has(image)) continue;
+        this.report(`task ${taskId} runs ${image} while volume ${name} has the ${side} data`);
+      }
+    }
+  }
+
+  /** A task that waits, for a dependency or for its next try, is enough. */
+  private checkResumed({ hasEnded }: Restore): void {
+    const view = this.truth.view();
+    const nowMs = this.truth.nowMs();
+    const isAtRest = hasEnded && view.list('pin').every(({ operation }) => operation === undefined);
+    const stopped = (isAtRest ? view.list('service') : []).filter(
+      ({ id, spec }) =>
+        !isMigration(spec.task.container.image) &&
+        view.tasksOfService(id).every(({ desiredState }) => desiredState !== 'running' && desiredState !== 'ready'),
+    );
+    const before = this.stoppedAtMs;
+    this.stoppedAtMs = new Map(
+      stopped.map(({ spec: { annotations: one } }) => [one.name, before.get(one.name) ?? nowMs]),
+    );
+    for (const [name, sinceMs] of this.stoppedAtMs) {
+      if (nowMs - sinceMs > STOPPED_MS_MAX) this.report(`${name} is left stopped for ${STOPPED_MS_MAX} ms`);
+    }
+  }
+
+  /** A volume whose pinned copy continues that side's text. Of two texts that it continues, the longer one counts. */
+  private findVolumeWith(restore: Restore, side: Side): string | undefined {
+    return [...restore.former.texts.keys()].find((name) => {
+      const text = textIn(this.truth, this.truth.view().get('pin', name)?.nodeId ?? '', name) ?? '';
+      const matchOf = (one: Side): number => {
+        const start = restore[one].texts.get(name) ?? '';
+        return text.startsWith(start) ? start.length : 0;
+      };
+      return matchOf(side) > matchOf(side === 'former' ? 'restored' : 'former');
     });
-    if (wrong !== undefined)
-      this.report(`task ${wrong.taskId} runs ${wrong.image} in the phase ${part.phase} of a restore`);
-  }
-
-  /** Undefined for any. */
-  private allowedImages({ phase, stack, parameters }: VolumeOperation): readonly string[] | undefined {
-    if (SWAPPING.includes(phase)) return [];
-    // A user may deploy once the stack starts again.
-    const newest = this.truth
-      .view()
-      .list('revision')
-      .toSorted((a, b) => b.number - a.number)[0];
-    if (newest?.restoredData?.operationId !== stack?.id) return undefined;
-    const { number, backupId } = JSON.parse(parameters['release'] ?? '') as { number?: number; backupId: string };
-    const former = this.former.get(stack?.id ?? '');
-    if (phase === 'reverted') return former;
-    if (phase !== 'starting') return undefined;
-    if (number === undefined) return former;
-    return backupId === '' ? this.undone : this.saved.get(backupId);
-  }
-
-  private ended(id: string, ended: VolumeOperation | undefined): void {
-    const parts = this.truth
-      .view()
-      .list('pin')
-      .flatMap(({ operation, history }) => [operation ?? [], history?.items ?? []].flat())
-      .filter(({ stack }) => stack?.id === id);
-    const states = new Set(parts.map(({ state }) => state));
-    if (states.size > 1) this.report(`the parts of one operation are ${[...states].join(' and ')}`);
-    if (ended?.kind === 'restore' && ended.state === 'succeeded') this.undone = this.former.get(id);
-    this.truth.mark(`stack-${ended?.kind}-${ended?.state}`, id);
-    if (new Set(parts.map(({ sourceNodeId }) => sourceNodeId)).size > 1) this.truth.mark('stack-on-two-nodes', id);
-  }
-
-  private imagesOf(stack: string): readonly string[] {
-    const services = this.truth.view().list('service');
-    return services.flatMap((one) => (stackOf(one) === stack ? one.spec.task.container.image : []));
   }
 
   private report(text: string): void {
     this.truth.findings.report('stack-restores', text);
   }
+}
+
+/** `number` is unset if the running revision is to stay, and `backupId` is empty in an undo. */
+function releaseOf({ parameters }: VolumeOperation): { readonly number?: number; readonly backupId: string } {
+  return JSON.parse(parameters['release'] ?? '') as ReturnType<typeof releaseOf>;
 }

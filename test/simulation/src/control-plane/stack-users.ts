@@ -6,7 +6,8 @@ import { type Clock, RpcError } from '@skep/ports';
 import { machineIn, type PlaneTruth } from './plane-truth.ts';
 import type { ReleaseChecker } from './release-checker.ts';
 import type { ApiClient } from './sim-api.ts';
-import { StackFile } from './stack-files.ts';
+import { isMigration } from './sim-image.ts';
+import { ApplicationFile, StackFile } from './stack-files.ts';
 import type { VolumeCommands } from './volume-commands.ts';
 
 const COMMANDS = {
@@ -21,9 +22,11 @@ const COMMANDS = {
   ],
   applications: [
     ...(['deployWithBackup', 'deployWithBackup', 'backUpStack', 'hotfix', 'move', 'rollBackWithData'] as const),
-    ...(['restoreStack', 'restoreStack', 'restoreStack', 'undoStackRestore'] as const),
+    ...(['restoreStack', 'restoreStack', 'restoreStack', 'undoStackRestore', 'undoStackRestore', 'cancel'] as const),
   ],
 } as const;
+/** That an application's user does not wait for the operation or deploy in progress. */
+const IMPATIENCE_CHANCE = 0.05;
 const DEPLOYS_AT_ONCE_MAX = 3;
 /** Half of the default, so that a deploy and its rollback can time out within a run. */
 const TIMEOUT_MS = 60_000;
@@ -73,16 +76,16 @@ export class StackUsers {
     const { random, view, volumeCommands } = this.parts;
     if (this.files.length === 0) {
       const stacks = scenario === 'stacks' ? random.pick([['shop'], ['shop'], ['shop', 'wiki']]) : ['shop'];
-      const kindOf = (): 'large' | 'small' => (scenario === 'restores' || random.chance(0.3) ? 'large' : 'small');
-      this.files = stacks.map(
-        (stack) => new StackFile(stack, random, scenario === 'applications' ? 'application' : kindOf()),
-      );
+      const File = scenario === 'applications' ? ApplicationFile : StackFile;
+      const isLarge = (): boolean => scenario === 'restores' || (scenario === 'stacks' && random.chance(0.3));
+      this.files = stacks.map((stack) => new File(stack, random, isLarge()));
     }
     const isSettingUp = [...this.running].some(({ command }) => command === 'set-up');
     if (view().cluster()?.backups === undefined && !isSettingUp) this.start('set-up', '', () => this.setUpBackups());
     const file = random.pick(this.files);
-    if (scenario === 'applications' && this.running.size > 0) return;
-    if (scenario !== 'stacks' && view().get('pin', file.volume)?.operation !== undefined) return;
+    const isBusy = view().get('pin', file.volume)?.operation !== undefined;
+    if (scenario === 'restores' && isBusy) return;
+    if (scenario === 'applications' && (isBusy || this.running.size > 0) && !random.chance(IMPATIENCE_CHANCE)) return;
     const isDeployed = view()
       .list('service')
       .some((service) => stackOf(service) === file.stack);
@@ -202,7 +205,7 @@ export class StackUsers {
     const { id } = random.pick(
       view()
         .list('service')
-        .filter((service) => stackOf(service) === stack),
+        .filter((service) => stackOf(service) === stack && !isMigration(service.spec.task.container.image)),
     );
     const { spec, meta } = (await api.Control.getService({ reference: id }, READ)).service;
     this.count += 1;

@@ -66,8 +66,8 @@ export class VolumeChecker {
       const tasks = writers.map(({ labels }) => labels[TASK_ID_LABEL]).join(' and ');
       this.report(`tasks ${tasks} both write to volume ${name} on ${machine.nodeId}`);
     }
-    const phase = this.truth.view().get('pin', name)?.operation?.phase;
-    const trial = phase === 'starting' || phase === 'reverting' ? this.trials.get(name) : undefined;
+    const phase = this.truth.view().get('pin', name)?.operation?.phase ?? '';
+    const trial = ['starting', 'reverting', 'withdrawing'].includes(phase) ? this.trials.get(name) : undefined;
     const ledger = this.followed.get(`${taskId} ${name}`) ?? trial ?? this.ledgerOf(name);
     this.followed.set(`${taskId} ${name}`, ledger);
     if (ledger.rows !== '') this.truth.mark('volume-reused', name);

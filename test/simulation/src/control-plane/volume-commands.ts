@@ -74,8 +74,12 @@ export class VolumeCommands {
     const { backups } = await api.StackBackups.listStackBackups({ stack: file.stack }, READ);
     if (backups.length === 0) return this.backUpStack(file);
     // The restored data then breaks a healthy database, and everything must go back.
-    if (random.chance(0.2)) this.damage(file);
-    return this.startRestore(file, { backup: random.pick(backups).id, dataOnly: random.chance(0.25) });
+    const isDamaged = random.chance(0.3);
+    if (isDamaged) this.damage(file);
+    return this.startRestore(file, {
+      backup: isDamaged ? 'latest' : random.pick(backups).id,
+      dataOnly: random.chance(0.25),
+    });
   }
 
   rollBackWithData(file: StackFile): Promise<unknown> {

@@ -20,6 +20,7 @@ export { ReplicationError } from '../../state/replicated-store.ts';
 export { Restic } from '../../volumes/backups/restic/restic.ts';
 export { SnapshotWriter } from '../../volumes/backups/restic/snapshot-writer.ts';
 export { OperationProgress } from '../../volumes/local-volumes/operation-progress.ts';
+export { OperationGroup } from '../../volumes/local-volumes/operations/operation-group.ts';
 export { OperationRun } from '../../volumes/local-volumes/operations/operation-run.ts';
 export { createLeaderComponents } from '../leader-components.ts';
 export { WhileLeading } from '../while-leading.ts';
