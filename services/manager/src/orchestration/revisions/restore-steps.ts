@@ -194,7 +194,12 @@ export function restoreWarnings(
         : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
-  const skipped = restored
+  return [...leftOut, ...interrupted, ...skippedRunWarnings(target, steps)];
+}
+
+/** The runs that will count as completed without any proof of that. */
+export function skippedRunWarnings(target: StackRevision, { restored }: RestoreSteps): readonly string[] {
+  return restored
     .filter(({ skipRun }) => skipRun && target.state !== 'succeeded')
     .map(({ spec }) => spec.annotations.name)
     .filter((name) => !target.completedServices.includes(name))
@@ -203,7 +208,6 @@ export function restoreWarnings(
         `service ${name}: It will count as completed, but revision ${target.number} did not succeed. ` +
         `If it has not run to its end, run "swarmctl job run ${name}".`,
     );
-  return [...leftOut, ...interrupted, ...skipped];
 }
 
 function secondCopyWarning(view: StoreView, current: Service, spec: ServiceSpec, nowMs: number): string | undefined {

@@ -1,6 +1,7 @@
 import { EMPTY_META } from '@skep/objects';
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../../testing/stack-world.ts';
+import { unprovenRunWarnings } from '../../api/operator/backups/restored-revision.ts';
 import { startOperation } from '../../volumes/local-volumes/operations/operation-records.ts';
 import { RevisionReleases } from './stack-releases.ts';
 
@@ -94,4 +95,12 @@ it("fails a deploy's backup if a service changes meanwhile, because that deploy 
   await world.remove('shop_added');
   expect(await running(0)).toBeUndefined();
   await expect(running(3)).rejects.toThrow('was changed or rolled back while the deploy waited');
+});
+
+it('warns that a failed migration will count as completed', async () => {
+  const world = await aWorld();
+  expect(unprovenRunWarnings(world.store.view, 'shop')).toEqual([]);
+  world.outcome = 'failed';
+  await world.release(version(3));
+  expect(unprovenRunWarnings(world.store.view, 'shop')).toEqual([expect.stringContaining('job run shop_migrate')]);
 });

@@ -2,6 +2,7 @@
 import type { StackBackup, StackRevision } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { computeRestoreSteps, skippedRunWarnings } from '../../../orchestration/revisions/restore-steps.ts';
 import { revisionDigestOf } from '../../../state/revision-content.ts';
 import { revisionsOf, unsettledDeploys } from '../../../state/stack-revisions.ts';
 
@@ -86,4 +87,15 @@ export function damageWarnings(view: StoreView, backup: StackBackup): readonly s
   if (first === undefined) return [];
   const older = first.backupId === undefined ? '' : ` Backup ${first.backupId} is from before it.`;
   return [`This backup has whatever revision ${first.number} did to the data, which was not rolled back.${older}`];
+}
+
+/** A restore runs no migration, not even one that has failed. Without `target`, the running revision stays. */
+export function unprovenRunWarnings(
+  view: StoreView,
+  stack: string,
+  target: StackRevision | undefined,
+): readonly string[] {
+  const [newest] = revisionsOf(view, stack);
+  const restored = target ?? newest;
+  return restored?.content ? skippedRunWarnings(restored, computeRestoreSteps(view, restored, newest)) : [];
 }

@@ -34,6 +34,7 @@ import {
   findReleaseBackup,
   findRevisionOf,
   lacksRevision,
+  unprovenRunWarnings,
 } from './restored-revision.ts';
 import { planStackBackup, planStackVerification } from './stack-backup-plan.ts';
 import { findUndonePins, planStackRestore, planStackUndo } from './stack-restore-plan.ts';
@@ -129,7 +130,8 @@ export function stackBackupHandlers(
           ? planStackRestore(restored, { ...choice, backup, usable }, facts)
           : planStackUndo(restored, facts);
         const { operation, ...rest } = plan.result();
-        const warnings = [...(backup ? damageWarnings(now, backup) : []), ...rest.warnings];
+        const damage = backup ? damageWarnings(now, backup) : [];
+        const warnings = [...damage, ...unprovenRunWarnings(now, stack, target), ...rest.warnings];
         const result = {
           ...rest,
           warnings,
