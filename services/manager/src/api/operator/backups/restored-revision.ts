@@ -29,8 +29,8 @@ export function lacksRevision({ id, stack, revision, commit }: StackBackup): Rpc
   const problem =
     revision === 0
       ? `Backup ${id} has no revision, as when its stack was not deployed. Deploy the version that fits its data`
-      : `The cluster does not have revision ${revision}${commit && ` (commit ${commit})`}, which ran when backup ${id} ` +
-        'was taken. Deploy that version of the project';
+      : `The cluster does not have revision ${revision}${commit && ` (commit ${commit})`}, which ran when ` +
+        `backup ${id} was taken. Deploy that version of the project`;
   return new RpcError(
     'failed-precondition',
     `${problem}, and then run "swarmctl stack restore --data-only --backup ${id} ${stack}".`,
