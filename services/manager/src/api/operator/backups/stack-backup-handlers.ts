@@ -6,7 +6,7 @@ import type {
   StackRevision,
   VolumeOperation,
 } from '@skep/contracts';
-import { chooseStackBackup, isStackName, minuteOf, toStackBackups } from '@skep/objects';
+import { chooseStackBackup, minuteOf, toStackBackups } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { isUpgraded, type StoreView } from '@skep/store';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
@@ -23,7 +23,13 @@ import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { callerNameOf } from '../identity.ts';
-import { acceptedOrigin, checkRestore, presentRevision, type StackDependencies } from '../stacks/stack-handlers.ts';
+import {
+  acceptedOrigin,
+  checkRestore,
+  checkStackName,
+  presentRevision,
+  type StackDependencies,
+} from '../stacks/stack-handlers.ts';
 import { failuresSinceBackup } from './backup-handlers.ts';
 import type { OperationFacts } from './backup-plan.ts';
 import { enginesFor, type RepositoryQueries, repositoryCall } from './repository-queries.ts';
@@ -145,8 +151,7 @@ export function stackBackupHandlers(
 }
 
 function checked(view: StoreView, stack: string): StoreView {
-  if (!isStackName(stack))
-    throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
+  checkStackName(stack);
   if (isUpgraded(view.cluster())) return view;
   throw new RpcError(
     'failed-precondition',

@@ -100,12 +100,12 @@ export function planStackVerification(
   const warnings: string[] = [];
   for (const snapshot of backup.parts) {
     const { volume } = snapshot;
-    if (plans.some(({ result }) => result().operation.volumes.includes(volume))) continue;
+    const taken = plans.flatMap(({ result }) => result().operation.volumes);
+    if (taken.includes(volume)) continue;
     if (view.get('pin', volume)?.stack !== backup.stack) {
       warnings.push(`The stack no longer has the volume "${volume}", so that part is not verified.`);
       continue;
     }
-    const taken = plans.flatMap(({ result }) => result().operation.volumes);
     const choice = { snapshot, targetNodeId: nodeFor(volume), isOfStack: true, taken };
     plans.push(planVerification(view, choice, { ...facts, id: `${facts.id}p${plans.length}` }));
   }

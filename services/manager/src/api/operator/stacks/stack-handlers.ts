@@ -51,8 +51,8 @@ export function stackHandlers(
 ): RpcHandlers<Omit<StacksMethods, 'spreadFiles' | 'setMaintenance' | 'getMaintenance'>> {
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
-    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.timeline?.());
-    throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
+    checkStackName(stack);
+    return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.timeline?.());
   };
 
   /** A revision that has not succeeded must not pass for a good one merely because its tasks run. */
@@ -206,6 +206,11 @@ export async function checkRestore(
     throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
   });
   return { removed, restored };
+}
+
+export function checkStackName(stack: string): void {
+  if (isStackName(stack)) return;
+  throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
 }
 
 /** The restore would replace what the release writes. */

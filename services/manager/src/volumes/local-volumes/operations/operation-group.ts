@@ -68,20 +68,18 @@ export class OperationGroup {
   /** Does the work for the parts at the same time. It rejects only when all have settled. */
   async each<T>(work: (part: OperationRun) => Promise<T>, parts = this.parts): Promise<T[]> {
     const errors: unknown[] = [];
-    const attempt = (part: OperationRun): Promise<T[]> =>
-      work(part).then(
-        (result) => [result],
-        (error: unknown) => {
-          errors.push(error);
-          // The others need not finish a copy that will be thrown away.
-          if (parts.length > 1 && rulesOf(part.operation).stage === 'open' && !this.isPassing(error))
-            this.fail(error as Error);
-          return [];
-        },
-      );
-    const results = await Promise.all(parts.map(attempt));
+    const attempts = parts.map((part) =>
+      work(part).catch((error: unknown) => {
+        errors.push(error);
+        // The others need not finish a copy that will be thrown away.
+        if (parts.length > 1 && rulesOf(part.operation).stage === 'open' && !this.isPassing(error))
+          this.fail(error as Error);
+        throw error;
+      }),
+    );
+    await Promise.allSettled(attempts);
     if (errors.length > 0) throw errors[0];
-    return results.flatMap((result) => result);
+    return Promise.all(attempts);
   }
 
   /** Like OperationRun.save, for all parts in one transaction. */
