@@ -28,7 +28,8 @@ const LIST_HELP = `
 REVISION is the one that was running, with its Git commit. BEFORE names the release whose deploy took the backup.`;
 
 const VERIFY_HELP = `
-Each part is verified as by "volume verify". The command fails if any of them does.
+A copy of the service runs on each volume that has a recipe, a restore command or a check. The files of the others are
+compared with their checksums. The command fails if any part does.
 
 Examples:
   swarmctl stack verify
@@ -93,7 +94,9 @@ export function addStackBackups(parent: Command, terminal: Terminal): void {
 export function addStackVerify(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('verify')
-    .description("Prove each part of a stack's backup on a copy of its service; the live stack is not touched")
+    .description(
+      "Restore each part of a stack's backup into scratch volumes, and check it; the live stack is not touched",
+    )
     .argument('[stack]', STACK_ARGUMENT)
     .option('--backup <id>', 'Backup to verify (default: the latest)')
     .option('-d, --detach', 'Exit without waiting for the verifications')
