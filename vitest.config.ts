@@ -20,6 +20,7 @@ export default defineConfig({
       },
       { name: 'linux', ...skipUnless(process.platform === 'linux', 'Needs Linux.') },
       { name: 'openssl', ...skipUnless(hasProgram('openssl'), 'Needs openssl on the PATH.') },
+      { name: 'rsync', ...skipUnless(hasProgram('rsync'), 'Needs rsync on the PATH.') },
       { name: 'ssh', ...skipUnless(hasProgram('ssh-agent'), 'Needs ssh-agent on the PATH. Install OpenSSH.') },
       { name: 'wg', ...skipUnless(hasProgram('wg'), 'Needs wg on the PATH. Install wireguard-tools.') },
     ],

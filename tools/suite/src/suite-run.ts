@@ -47,7 +47,16 @@ const CHECKS: Readonly<Record<Suite, Readonly<Record<string, Check>>>> = {
 const IN_BACKGROUND = ['types', 'lint', 'long-unit', 'simulation'];
 
 /** For the unit tests that use the keys, certificates and compressed output of other programs. */
-const UNIT_TEST_PACKAGES = ['bzip2', 'lz4', 'openssh-client', 'openssl', 'wireguard-tools', 'xz-utils', 'zstd'];
+const UNIT_TEST_PACKAGES = [
+  'bzip2',
+  'lz4',
+  'openssh-client',
+  'openssl',
+  'rsync',
+  'wireguard-tools',
+  'xz-utils',
+  'zstd',
+];
 
 export interface SuiteRequest {
   readonly suite: Suite;

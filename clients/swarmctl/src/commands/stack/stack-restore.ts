@@ -22,7 +22,7 @@ import { printUrls } from './stack-urls.ts';
 const HELP = `
 The stack is stopped only when all of the restored data is complete. Its present data is kept, for --undo.
 If the restore fails, the former data and code stay. Exits with 3 if it succeeded, but a service is not healthy.
-A host path, or a volume with driver options, cannot be restored in place. Leave it out with --skip.
+A volume with driver options cannot be restored in place. Leave it out with --skip.
 
 Examples:
   swarmctl stack restore

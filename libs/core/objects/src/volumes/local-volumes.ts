@@ -199,7 +199,7 @@ export function volumeRemedy(
   if (path !== undefined) {
     return (
       `Bring the node back, or copy ${path} to another one and run "swarmctl volume adopt ${name} NODE". ` +
-      `To get the files of a backup, run "swarmctl volume restore --from ${name} NEW_VOLUME".`
+      `An empty folder will do if you then run "swarmctl volume restore ${name}".`
     );
   }
   const move = `move the volume ("swarmctl volume move ${name} NODE")`;

@@ -2,6 +2,7 @@ import { Permits } from '@skep/adapter-system';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { isMigration } from '@skep/objects';
 import { completedRunsOf, includesRun, oneShotServicesOf, runsInBackup } from '@skep/orchestration';
+import { checkHostFolder } from '../local-volumes/checks/host-folder.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
@@ -112,6 +113,7 @@ async function stop(group: OperationGroup): Promise<void> {
     await group.each(async (run) => {
       await secureImages(run, run.operation.targetNodeId);
       await checkStoppable(run, 'stop');
+      await checkHostFolder(run);
     });
     if (stack) {
       // Data that lacks a migration must stay, so that its user can run that.

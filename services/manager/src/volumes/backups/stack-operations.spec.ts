@@ -1,5 +1,6 @@
-import { STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
+import { PROJECT_PATH_LABEL, STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
 import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
@@ -317,6 +318,21 @@ describe("a stack's restore", () => {
     expect(() => world.restore({ skipped: ['wall'] })).toThrow('no volume "wall" to skip');
     await world.restore({ skipped: ['wal'] }).finish();
     expect(world.state()).toEqual(['data 1', 'wal 2', 1]);
+  });
+
+  it.each([
+    ['for an operator', { principal: { role: 'operator', stacks: [] } }, 'needs the admin role'],
+    ['while a manager of the previous release may continue it', { featureLevel: 11 }, 'Upgrade them first'],
+    ['on another node', { isLost: true }, 'create /srv there, run "swarmctl volume adopt wal NODE"'],
+  ])("refuses a host path's restore %s", async (_, { principal = ADMIN, featureLevel, isLost }, refusal) => {
+    const world = await aReleasedWorld();
+    const { view } = world.store;
+    const definition = { driver: 'local', driverOptions: { device: '/srv' }, labels: { [PROJECT_PATH_LABEL]: '/srv' } };
+    world.put('pin', { ...world.pins[1], definition });
+    world.put('cluster', { ...view.cluster(), featureLevel: featureLevel ?? FEATURE_LEVEL_SUPPORTED });
+    const usable = view.list('node').filter(({ id }) => !isLost || id !== world.target.nodeId);
+    const choice = { backup: world.backups()[0], skipped: [], usable };
+    expect(() => planStackRestore(view, choice, { principal, id: 'op', stack: 'shop', release: {} })).toThrow(refusal);
   });
 
   it("matches another stack's volumes by key, and never replaces one that belongs to it", async () => {

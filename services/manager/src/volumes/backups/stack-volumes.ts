@@ -46,9 +46,13 @@ export function savedPinsOf(view: StoreView, stack: string): readonly VolumePin[
 
 /** The path that a volume stands for, unless it is no host path or has a policy. */
 export function undeclaredHostPathOf(view: StoreView, name: string): string | undefined {
+  return policyOf(view, name) === undefined ? hostPathOfVolume(view, name) : undefined;
+}
+
+/** The path that a volume stands for, unless it is no host path. */
+export function hostPathOfVolume(view: StoreView, name: string): string | undefined {
   const [use] = servicesMounting(view, name);
-  const path = use?.mount.project?.pin?.path ?? hostPathOf(view.get('pin', name)?.definition);
-  return policyOf(view, name) === undefined ? path : undefined;
+  return use?.mount.project?.pin?.path ?? hostPathOf(view.get('pin', name)?.definition);
 }
 
 /** Each part is what a backup of its first volume would cover. */

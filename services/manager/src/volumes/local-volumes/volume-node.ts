@@ -49,6 +49,7 @@ interface ContainerJson {
   readonly Labels: Readonly<Record<string, string>> | null;
   readonly State?: string;
   readonly ImageID?: string;
+  readonly Mounts?: readonly { readonly Type: string; readonly Source: string; readonly RW: boolean }[] | null;
 }
 
 /** The requests that operations make about one node's volumes. Each has a deadline, and rejects with DockerError. */
@@ -114,15 +115,15 @@ export class VolumeNode {
     const found = await Promise.all(
       [{ volume: volumes }, ...labelled].map((filters) => this.containers(filters, false)),
     );
-    return [...new Map(found.flat().map((one) => [one.Id, one])).values()]
-      .filter(({ Labels }) => Labels?.[OPERATION_LABEL] === undefined)
-      .map(({ Id, Names, Labels, ImageID = '' }) => ({
-        id: Id,
-        name: Names?.[0]?.slice(1) ?? Id,
-        isTask: Labels?.[TASK_ID_LABEL] !== undefined && !isSwarmContainer(Labels),
-        isOfSwarm: isSwarmContainer(Labels),
-        imageId: ImageID,
-      }));
+    return toUsers([...new Map(found.flat().map((one) => [one.Id, one])).values()]);
+  }
+
+  /** The running containers with a writable bind mount of such a path. Helpers do not count. */
+  async writersOf(isMeant: (path: string) => boolean): Promise<readonly VolumeUser[]> {
+    const all = await this.containers({}, false);
+    return toUsers(
+      all.filter(({ Mounts }) => Mounts?.some((one) => one.Type === 'bind' && one.RW && isMeant(one.Source))),
+    );
   }
 
   /** Whether the engine removes the container when it stops. */
@@ -192,6 +193,18 @@ export class VolumeNode {
   private ask<T>(request: Omit<EngineRequest, 'signal'>, deadlineMs = ANSWER_DEADLINE_MS): Promise<T | undefined> {
     return this.engine.find<T>({ ...request, signal: AbortSignal.any([this.signal, timeoutSignal(deadlineMs)]) });
   }
+}
+
+function toUsers(containers: readonly ContainerJson[]): readonly VolumeUser[] {
+  return containers
+    .filter(({ Labels }) => Labels?.[OPERATION_LABEL] === undefined)
+    .map(({ Id, Names, Labels, ImageID = '' }) => ({
+      id: Id,
+      name: Names?.[0]?.slice(1) ?? Id,
+      isTask: Labels?.[TASK_ID_LABEL] !== undefined && !isSwarmContainer(Labels),
+      isOfSwarm: isSwarmContainer(Labels),
+      imageId: ImageID,
+    }));
 }
 
 function toNodeVolume(found: ListedVolume): NodeVolume {

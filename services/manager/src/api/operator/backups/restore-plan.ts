@@ -34,6 +34,7 @@ import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operati
 import { deny } from '../base/errors.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts, StartPlan } from './backup-plan.ts';
+import { planHostFolder } from './host-folder.ts';
 import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
@@ -175,8 +176,10 @@ export function planRestore(
     if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   }
   const volumes = [pin, ...others].map((one) => one.id).sort(compareText);
+  const { folder, warnings: ofFolder } = planHostFolder(view, principal, name, targetNodeId);
   const parameters = RESTORE_STATE.write({
     volume: name,
+    ...(folder && { folder }),
     snapshotId: snapshot.id,
     labels: restoredLabels(pin, snapshot),
     serviceId: loader?.id ?? '',
@@ -200,6 +203,7 @@ export function planRestore(
   ];
   const runs = runsInBackup(view, pin.stack, snapshot);
   const warnings = [
+    ...ofFolder,
     ...(stack ? [] : alone()),
     ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, volumes, targetNodeId)),
     ...(release?.number === undefined ? migrationWarnings(view, [pin, ...others], runs) : []),

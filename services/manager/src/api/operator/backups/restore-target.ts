@@ -3,6 +3,7 @@ import { hasDriverSettings, hostnameOf, isTerminal } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { hostPathOfVolume } from '../../../volumes/backups/stack-volumes.ts';
 import { fellowMembersOf } from '../../../volumes/local-volumes/moves/members.ts';
 import { standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { busyRefusal, destinationOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
@@ -23,7 +24,9 @@ export function restoreTargets(
   const busy = pin?.operation && busyRefusal(pin);
   if (busy !== undefined) throw refused(busy);
   const isUsable = (id: string | undefined): boolean => usable.some((node) => node.id === id);
+  const path = hostPathOfVolume(view, name);
   const refusalOf = (node: Node): string | undefined =>
+    (path === undefined || node.id === pin?.nodeId ? undefined : describeOtherNode(name, path)) ??
     targetRefusal(view, [name], node) ??
     (isUsable(node.id) ? undefined : `Node ${hostnameOf(node)} has no usable engine. Choose another node.`) ??
     (isUsable(pin?.nodeId) && node.id !== pin?.nodeId ? standaloneRefusal(view, [name]) : undefined);
@@ -42,15 +45,25 @@ export function restoreTargets(
 
 /** Whether a restore can set the volume's present data aside. */
 export function isRestorable(view: StoreView, name: string): boolean {
-  const mounts = servicesMounting(view, name).map(({ mount }) => mount);
-  const definitions = [view.get('pin', name)?.definition, ...mounts.map(({ volume }) => volume)];
-  return !definitions.some(hasDriverSettings) && mounts.every(({ type }) => type !== 'bind');
+  const definitions = [
+    view.get('pin', name)?.definition,
+    ...servicesMounting(view, name).map(({ mount }) => mount.volume),
+  ];
+  return hostPathOfVolume(view, name) !== undefined || !definitions.some(hasDriverSettings);
+}
+
+/** Another node may use the same path for something else. */
+function describeOtherNode(name: string, path: string): string {
+  return (
+    `The volume "${name}" is a host path, which is restored only on the node that it is pinned to. To use another, ` +
+    `create ${path} there, run "swarmctl volume adopt ${name} NODE", and try again.`
+  );
 }
 
 /** `from` says which backup is meant, as flags of "volume restore". */
 export function describeUnrestorable(name: string, from = `--from ${name}`): string {
   return (
-    `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
+    `The volume "${name}" has a driver or driver options, so its data cannot be set aside. ` +
     `Restore into a new volume with "swarmctl volume restore ${from} NEW_VOLUME", and copy the files.`
   );
 }

@@ -60,7 +60,7 @@ export function planStackBackup(
 
 function byHandWarning(name: string): string {
   return (
-    `The volume "${name}" is a host path, or has a driver or driver options. ` +
+    `The volume "${name}" has a driver or driver options. ` +
     'It is saved, but "stack restore" cannot put it back: its files must be copied by hand.'
   );
 }

@@ -18,6 +18,7 @@ import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operati
 import { temporaryNameOf } from '../../../volumes/local-volumes/operations/staging.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts, StartPlan } from './backup-plan.ts';
+import { planHostFolder } from './host-folder.ts';
 import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
@@ -56,8 +57,10 @@ export function planUndo(
   if (targetNodeId !== pin.nodeId) refuse(standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node));
   const runsOf = ({ lastRestore, stack }: VolumePin): readonly CompletedRun[] =>
     lastRestore?.runs?.replaced ?? lastRunsOf(view, stack, replacedAtMs);
+  const { folder, warnings: ofFolder } = planHostFolder(view, principal, name, targetNodeId);
   const parameters = RESTORE_STATE.write({
     volume: name,
+    ...(folder && { folder }),
     ...(release && { release }),
     // A volume that did not exist becomes empty.
     copies: pins.map((one, index) => replacedCopyOf(one)?.name ?? temporaryNameOf(id, index)),
@@ -71,6 +74,7 @@ export function planUndo(
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters, stack });
   const warnings = [
+    ...ofFolder,
     ...(nodeLostAtMs === undefined ? [] : [describeLoss(hostnameIn(view, targetNodeId), nodeLostAtMs)]),
     ...(gaps ? [describeGaps(gaps)] : []),
     ...(stack ? [] : separationWarnings(view, volumes, targetNodeId)),

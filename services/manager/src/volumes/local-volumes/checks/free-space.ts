@@ -1,10 +1,11 @@
-import { READ_CAPABILITIES } from '@skep/helper-containers';
 // Staged data shares its disk with the volumes that are in service, so it must not fill that disk.
+import { type HelperVolume, READ_CAPABILITIES } from '@skep/helper-containers';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
-import { stagingNameOf } from '../operations/staging.ts';
+import { stagedNameOf } from '../operations/staging.ts';
 
 const MIB = 1024 ** 2;
+const REMEDY = 'Free some space there, or choose another node.';
 /** What is left to others: a fiftieth of the disk, or this. */
 const RESERVE_BYTES_MAX = 256 * MIB;
 
@@ -35,31 +36,35 @@ export async function measureVolumes(run: OperationRun): Promise<readonly number
   return volumes.map((_, index) => 1024 * (Number(lines[index]) || 0));
 }
 
+/** Fails if the disk of the target node's volumes lacks that much room. */
+export async function checkFreeSpace(run: OperationRun, neededBytes: number): Promise<void> {
+  const { targetNodeId } = run.operation;
+  const probe = { role: 'room', command: ['sh', '-c', PRINT_ROOM], volumes: stagedMountsOf(run) };
+  const roomBytes = Number.parseInt((await run.runHelper(targetNodeId, probe)).stdout, 10);
+  if (roomBytes < neededBytes) {
+    const [needed, room] = [Math.ceil(neededBytes / MIB), Math.max(0, Math.floor(roomBytes / MIB))];
+    const { name: node } = run.node(targetNodeId);
+    throw new OperationFailure(`The data needs ${needed} MiB, and node ${node} has ${room} MiB to spare. ${REMEDY}`);
+  }
+}
+
+function stagedMountsOf({ operation }: OperationRun): readonly HelperVolume[] {
+  return [{ name: stagedNameOf(operation, operation.volumes[0] ?? ''), target: '/staging', readOnly: true }];
+}
+
 /**
  * Does work that fills the staging volumes. Fails at once if the target node lacks `neededBytes`, and ends the
  * operation if the disk runs full all the same.
  */
 export async function withFreeSpace<T>(run: OperationRun, neededBytes: number, work: () => Promise<T>): Promise<T> {
-  const { operation } = run;
-  const { targetNodeId, volumes } = operation;
+  const { targetNodeId } = run.operation;
   const { name: node } = run.node(targetNodeId);
-  const mounts = [{ name: stagingNameOf(operation, volumes[0] ?? ''), target: '/staging', readOnly: true }];
-  const remedy = 'Free some space there, or choose another node.';
-  const { stdout } = await run.runHelper(targetNodeId, {
-    role: 'room',
-    command: ['sh', '-c', PRINT_ROOM],
-    volumes: mounts,
-  });
-  const roomBytes = Number.parseInt(stdout, 10);
-  if (roomBytes < neededBytes) {
-    const [needed, room] = [Math.ceil(neededBytes / MIB), Math.max(0, Math.floor(roomBytes / MIB))];
-    throw new OperationFailure(`The data needs ${needed} MiB, and node ${node} has ${room} MiB to spare. ${remedy}`);
-  }
+  await checkFreeSpace(run, neededBytes);
   const done = new AbortController();
-  const guard = { role: 'room-guard', command: ['sh', '-c', AWAIT_FULL], volumes: mounts, isUrgent: true };
+  const guard = { role: 'room-guard', command: ['sh', '-c', AWAIT_FULL], volumes: stagedMountsOf(run), isUrgent: true };
   const guarding = run.runHelper(targetNodeId, guard, { signal: done.signal }).then(
     ({ stdout: said }) => {
-      if (said.includes('full')) run.fail(new OperationFailure(`The disk of node ${node} was running full. ${remedy}`));
+      if (said.includes('full')) run.fail(new OperationFailure(`The disk of node ${node} was running full. ${REMEDY}`));
     },
     // The work notices the loss of its node itself.
     () => undefined,

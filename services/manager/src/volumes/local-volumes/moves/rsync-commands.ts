@@ -39,7 +39,8 @@ const SERVE = 'IFS= read -r options; set -f; exec rsync --server --sender $optio
 const BRIDGE = 'shift 4; echo "$*" >&4; exec 5<&0; cat <&5 >&4 & exec cat <&3';
 const CONNECT = `exec 3<&0 4>&1 </dev/null >&2; rsync --rsh="sh -c '${BRIDGE.replace(/["$]/g, '\\$&')}' bridge" "$@"`;
 
-const COMMON_OPTIONS = [
+/** What makes a copy exact. */
+export const ATTRIBUTE_OPTIONS: readonly string[] = [
   '--archive',
   '--hard-links',
   '--acls',
@@ -51,6 +52,10 @@ const COMMON_OPTIONS = [
   // Each engine labels its own volumes. Any filter replaces rsync's default, which is the second one.
   '--filter=-x security.selinux',
   '--filter=-x system.*',
+];
+
+const COMMON_OPTIONS = [
+  ...ATTRIBUTE_OPTIONS,
   // The tunnels cost more CPU time than this, and the holes of sparse files would travel as zeros.
   '--compress',
   '--compress-level=1',

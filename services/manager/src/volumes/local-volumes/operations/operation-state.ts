@@ -35,6 +35,13 @@ export interface RestoredRelease {
   readonly timeoutMs?: number;
 }
 
+/** A pinned host path whose files a restore replaces. */
+export interface HostFolder {
+  readonly path: string;
+  /** The relative paths inside it that stay as they are: other pins, and the backup repository. */
+  readonly spared: readonly string[];
+}
+
 /** The volume that was named, or whose schedule was due. */
 const NAMED_VOLUME: Field<string> = { ...text('volume'), read: (stored, { volumes }) => stored || (volumes[0] ?? '') };
 
@@ -144,6 +151,8 @@ export const RESTORE_STATE = new StateCodec({
   staged: json<readonly StagedVolume[]>('staged', []),
   /** Only in an undo: the copy that each volume returns to. */
   copies: words('copies'),
+  /** Set if the volume is a host path. The operation, or this part of it, then has no other. */
+  folder: json<HostFolder | undefined>('folder', undefined),
 });
 
 export const VERIFICATION_STATE = new StateCodec({

@@ -1,17 +1,18 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
 import { OPERATION_LABEL, replacedCopyOf, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
-import { WRITE_CAPABILITIES } from '@skep/helper-containers';
+import { ALL_XATTRS, type HelperBind, WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { directoryOfVolumes } from '../copies/stamps.ts';
 import { OperationFailure } from '../operation-errors.ts';
-import type { NodeVolume, VolumeNode } from '../volume-node.ts';
+import { exclusionOf, FOLDER_SCRIPTS } from './folder-scripts.ts';
 import type { OperationRun } from './operation-run.ts';
-import { INSTALLATION_STATE, type Labels, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
-import { CHANGES_SCRIPT, RESCUE_SCRIPT, SWAP_SCRIPT, UNSWAP_SCRIPT } from './swap-scripts.ts';
+import { type HostFolder, INSTALLATION_STATE, type Labels, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
+import { type SwapScripts, VOLUME_SCRIPTS } from './swap-scripts.ts';
 
 const ID_LENGTH = 8;
 /** Leaves room for a suffix within a file name's 255 bytes. */
 const NAME_LENGTH_MAX = 230;
+const FOLDER_TARGET = '/folder';
 
 /** The volume on the target node that receives a volume's data until it is complete. */
 export function stagingNameOf({ id, volumes }: VolumeOperation, volume: string): string {
@@ -39,7 +40,7 @@ export async function createStaging(run: OperationRun): Promise<void> {
   const { operation } = run;
   const node = run.node(operation.targetNodeId);
   for (const name of filledBy(operation)) {
-    if (operation.verifies !== true) await inspectReplaced(node, name);
+    if (operation.verifies !== true) await hasReplaceable(run, name);
     await node.create(stagingNameOf(operation, name), { [OPERATION_LABEL]: operation.id });
   }
 }
@@ -55,8 +56,8 @@ export async function checkInstallation(run: OperationRun): Promise<readonly str
     );
   }
   const swapped = swappedBy(operation);
-  const found = await Promise.all(swapped.map((name) => inspectReplaced(node, name)));
-  return swapped.filter((_, index) => found[index] === undefined);
+  const found = await Promise.all(swapped.map((name) => hasReplaceable(run, name)));
+  return swapped.filter((_, index) => !found[index]);
 }
 
 /**
@@ -73,10 +74,10 @@ export async function installStaging(
   const node = run.node(operation.targetNodeId);
   const swapped = swappedBy(operation);
   for (const name of swapped) {
-    if ((await inspectReplaced(node, name)) === undefined) await node.create(name, labelsOf(name));
-    else await node.create(asideNameOf(operation, name), asideLabelsOf(run, name));
+    if (await hasReplaceable(run, name)) await node.create(asideNameOf(operation, name), asideLabelsOf(run, name));
+    else await node.create(name, labelsOf(name));
   }
-  const kept = (await runSwap(run, 'install', SWAP_SCRIPT)).split('\n');
+  const kept = (await runSwap(run, 'install')).split('\n');
   const hadData = (name: string): boolean => kept.includes(asideNameOf(operation, name));
   const setAside = swapped.filter((name) => hadData(name) || rejoined.includes(name) || isNeededForUndo(run, name));
   for (const name of swapped) if (!setAside.includes(name)) await node.remove(asideNameOf(operation, name));
@@ -103,7 +104,7 @@ export async function rescueInstalled(run: OperationRun): Promise<void> {
   const volumes = filledBy(operation);
   const node = run.node(operation.targetNodeId);
   for (const name of volumes) await node.create(rescuedNameOf(operation, name), asideLabelsOf(run, name));
-  await runSwap(run, 'rescue', RESCUE_SCRIPT, { volumes, keptNameOf: rescuedNameOf });
+  await runSwap(run, 'rescue', { volumes, keptNameOf: rescuedNameOf });
 }
 
 /** The data of an undo returns to the copy that it came from. */
@@ -121,7 +122,7 @@ function filledBy(operation: VolumeOperation): readonly string[] {
 export async function uninstallStaging(run: OperationRun): Promise<void> {
   const { operation } = run;
   const node = run.node(operation.targetNodeId);
-  await runSwap(run, 'uninstall', UNSWAP_SCRIPT);
+  await runSwap(run, 'uninstall');
   const { created } = INSTALLATION_STATE.read(operation);
   for (const name of swappedBy(operation)) {
     await node.remove(asideNameOf(operation, name));
@@ -130,7 +131,7 @@ export async function uninstallStaging(run: OperationRun): Promise<void> {
 }
 
 export async function hasChangedSinceInstall(run: OperationRun): Promise<boolean> {
-  return (await runSwap(run, 'find-changes', CHANGES_SCRIPT)) !== '';
+  return (await runSwap(run, 'find-changes')) !== '';
 }
 
 /** An undo that returns to another node may find the data under its own name there. */
@@ -140,8 +141,7 @@ export function swappedBy(operation: VolumeOperation): readonly string[] {
 
 async function runSwap(
   run: OperationRun,
-  role: string,
-  script: string,
+  role: keyof SwapScripts,
   { volumes = swappedBy(run.operation), keptNameOf = asideNameOf } = {},
 ): Promise<string> {
   const { operation } = run;
@@ -151,15 +151,24 @@ async function runSwap(
   const sample = (await node.inspect(mustExist(names[1], 'a staged volume'))) ?? (await node.inspect(names[0] ?? ''));
   const source = sample && directoryOfVolumes(sample);
   if (source === undefined) throw new OperationFailure(`The volume "${names[1]}" was removed from node ${node.name}.`);
+  const { folder } = RESTORE_STATE.read(operation);
+  const script = (folder ? FOLDER_SCRIPTS : VOLUME_SCRIPTS)[role];
+  const ofFolder = folder ? [FOLDER_TARGET, ...folder.spared.map(exclusionOf)] : [];
   const { exitCode, stdout, stderr } = await run.runHelper(operation.targetNodeId, {
     role,
-    command: ['sh', '-c', script, role, '/volumes', ...names],
-    binds: [{ source, target: '/volumes', writable: true }],
-    capabilities: WRITE_CAPABILITIES,
+    command: ['sh', '-c', script, role, '/volumes', ...names, ...ofFolder],
+    binds: [{ source, target: '/volumes', writable: true }, ...(folder ? [folderBindOf(folder)] : [])],
+    capabilities: [...WRITE_CAPABILITIES, ...(folder ? [ALL_XATTRS] : [])],
     hostUsers: true,
+    isUrgent: true,
   });
   if (exitCode === 0) return stdout;
   throw new OperationFailure(`Node ${node.name} could not put the data in place: ${stderr}. Check its disk.`);
+}
+
+/** A folder that was deleted is created again. */
+export function folderBindOf({ path }: HostFolder): HelperBind & { readonly target: string } {
+  return { source: path, target: FOLDER_TARGET, isCreated: true };
 }
 
 export function asideNameOf(operation: VolumeOperation, volume: string): string {
@@ -176,9 +185,12 @@ function asideLabelsOf({ view }: OperationRun, name: string): Labels {
   return { [VOLUME_COPY_OF_LABEL]: name, ...(stack === undefined ? {} : { [STACK_LABEL]: stack }) };
 }
 
-async function inspectReplaced(node: VolumeNode, name: string): Promise<NodeVolume | undefined> {
+/** Whether the target node has the volume. Fails if its data cannot be replaced. */
+async function hasReplaceable(run: OperationRun, name: string): Promise<boolean> {
+  if (RESTORE_STATE.read(run.operation).folder !== undefined) return true;
+  const node = run.node(run.operation.targetNodeId);
   const volume = await node.inspect(name);
-  if (volume === undefined || volume.isPlain) return volume;
+  if (volume === undefined || volume.isPlain) return volume !== undefined;
   throw new OperationFailure(
     `Node ${node.name} has a volume "${name}" with a driver or driver options, whose data cannot be replaced. ` +
       'Remove that volume, or choose another node.',

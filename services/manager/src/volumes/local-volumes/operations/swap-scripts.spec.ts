@@ -3,7 +3,9 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { RESCUE_SCRIPT, SWAP_SCRIPT, UNSWAP_SCRIPT } from './swap-scripts.ts';
+import { VOLUME_SCRIPTS } from './swap-scripts.ts';
+
+const { install: SWAP_SCRIPT, uninstall: UNSWAP_SCRIPT, rescue: RESCUE_SCRIPT } = VOLUME_SCRIPTS;
 
 let root;
 beforeEach(() => void (root = mkdtempSync(`${tmpdir()}/skep-swap-`)));

@@ -1,12 +1,14 @@
 // The scripts that rename the data directories of a node's volumes.
 
+export type SwapScripts = Readonly<Record<'install' | 'uninstall' | 'find-changes' | 'rescue', string>>;
+
 /**
  * Arguments: the engine's directory of volumes, then for each volume its name, its staging volume, and the volume that
  * takes its present data. A staging volume without `_data` has been installed, so the script can be repeated from any
  * point. A rename never replaces a directory that has entries. It prints the names of the volumes that took data.
  * Of an empty volume, they take the owner and mode.
  */
-export const SWAP_SCRIPT = `
+const SWAP_SCRIPT = `
 set -e
 cd "$1"
 shift
@@ -29,7 +31,7 @@ while [ $# -gt 0 ]; do
 done`;
 
 /** The inverse of SWAP_SCRIPT from any of its points, with the same arguments. It can be repeated too. */
-export const UNSWAP_SCRIPT = `
+const UNSWAP_SCRIPT = `
 set -e
 cd "$1"
 shift
@@ -44,7 +46,7 @@ while [ $# -gt 0 ]; do
 done`;
 
 /** With the same arguments. Prints a file that changed after the swap, the staging volume's last change. */
-export const CHANGES_SCRIPT = `
+const CHANGES_SCRIPT = `
 set -e
 cd "$1"
 shift
@@ -57,7 +59,7 @@ done`;
  * Runs before UNSWAP_SCRIPT, which would put the installed data into a staging volume that is then removed. The third
  * name of each volume is the one that takes that data instead. It can be repeated.
  */
-export const RESCUE_SCRIPT = `
+const RESCUE_SCRIPT = `
 set -e
 cd "$1"
 shift
@@ -71,3 +73,10 @@ while [ $# -gt 0 ]; do
   fi
   shift 3
 done`;
+
+export const VOLUME_SCRIPTS: SwapScripts = {
+  install: SWAP_SCRIPT,
+  uninstall: UNSWAP_SCRIPT,
+  'find-changes': CHANGES_SCRIPT,
+  rescue: RESCUE_SCRIPT,
+};
