@@ -48,11 +48,14 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 }
 
 /** A check is repeated while the server may still be starting. */
-export async function runChecks(run: OperationRun, { task, isReady }: Copy, checks: Checks): Promise<void> {
+export async function runChecks(run: OperationRun, copy: Copy, checks: Checks): Promise<void> {
+  const { task, isReady } = copy;
   const limitMs = isReady ? 0 : SERVER_START_MS_MAX;
   for (const command of checks) {
     const last = await repeatInTask(run, task, command, { isFinal: (code) => code === 0, limitMs, periodMs: RETRY_MS });
     if (last.exitCode === 0) continue;
+    // A copy that ends takes its check with it, and its log has the cause.
+    await mustKeepRunning(run, copy, RETRY_MS);
     const errors = last.errors && `: ${run.quote(last.errors)}`;
     throw new OperationFailure(
       `The check command exited with code ${last.exitCode} on the restored data${errors}. ` +
