@@ -79,7 +79,7 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
     await inWeb('touch /site/poison');
     await must('stack', 'backup', 'shop');
     await inWeb(`rm /site/poison; psql -c "update notes set title = 'c'"`);
-    expect(await restore()).toMatchObject({ code: 1, stderr: expect.stringContaining('are back') });
+    expect(await restore('--timeout', '20s')).toMatchObject({ code: 1, stderr: expect.stringContaining('are back') });
     expectIntact('the former data', await contents(), 'c\n/site/b.txt:second');
   });
 
