@@ -1,9 +1,9 @@
 // A project that is deployed on its only node, so that its folders are host paths.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { needsPrograms } from '@skep/testing';
+import { eventually, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterForFile } from '../cluster-fixture.ts';
+import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { buildPostgresImage, postgresProgram } from '../databases/postgres-image.ts';
 import { expectIntact } from '../losses.ts';
 import { createRepository } from '../restic-repository.ts';
@@ -95,7 +95,26 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
 
     await engine.json('DELETE', '/containers/other?force=1');
     rmSync(`${root}/site`, { recursive: true });
+    await expect(must('stack', 'backup', 'shop')).rejects.toThrow(/The folder \S+ is gone from node w1/);
     expect(await restore()).toMatchObject({ code: 0 });
     expectIntact('the deleted data', await contents(), 'c\n/site/b.txt:second');
+  });
+
+  it('keeps the backups of a database whose folder was deleted, and that has started empty', async () => {
+    const backups = async () => (await must('stack', 'backups', 'shop')).match(/^\w{8}(?= )/gm);
+    const before = await backups();
+    rmSync(`${root}/site/db`, { recursive: true });
+    mkdirSync(`${root}/site/db`);
+    await must('service', 'update', '--force', 'shop_db');
+    writeFileSync(`${root}/compose.yaml`, `${composeFile(root)}x-backup: { keep: { last: 1 } }`);
+    await deploy('2');
+    await must('stack', 'backup', 'shop');
+    await must('stack', 'backup', 'shop');
+    // Of the two new backups, the first expires.
+    await eventually(async () => expect(await backups()).toHaveLength(before.length + 1), {
+      timeoutMs: SETTLE_TIMEOUT_MS,
+      what: 'the expiry',
+    });
+    expect(await backups()).toEqual(expect.arrayContaining(before));
   });
 });

@@ -167,10 +167,25 @@ async function planVolumes(
 async function labelsOf(run: OperationRun, volume: string): Promise<Readonly<Record<string, string>>> {
   const node = run.node(run.operation.sourceNodeId);
   const found = await node.inspect(volume);
-  if (found !== undefined) return found.labels;
+  if (found === undefined) {
+    throw new OperationFailure(
+      `The volume "${volume}" does not exist on node ${node.name}. Run "swarmctl volume inspect ${volume}".`,
+    );
+  }
+  if (found.hostPath === undefined || (await hasPath(run, found.hostPath))) return found.labels;
   throw new OperationFailure(
-    `The volume "${volume}" does not exist on node ${node.name}. Run "swarmctl volume inspect ${volume}".`,
+    `The folder ${found.hostPath} is gone from node ${node.name}. ` +
+      `Run "swarmctl volume restore ${volume}", or create it again.`,
   );
+}
+
+async function hasPath(run: OperationRun, source: string): Promise<boolean> {
+  const { exitCode } = await run.runHelper(run.operation.sourceNodeId, {
+    role: 'find-path',
+    command: ['test', '-e', '/path'],
+    binds: [{ source, target: '/path', optional: true }],
+  });
+  return exitCode !== 1;
 }
 
 function emptied(run: OperationRun, volume: string): OperationFailure {

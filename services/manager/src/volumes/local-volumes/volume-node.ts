@@ -1,6 +1,13 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
-import { hostPinLabelOf, isSwarmContainer, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import {
+  definitionOf,
+  hostPathOf,
+  hostPinLabelOf,
+  isSwarmContainer,
+  OPERATION_LABEL,
+  TASK_ID_LABEL,
+} from '@skep/objects';
 import { removeHelper } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
@@ -26,6 +33,8 @@ export interface NodeVolume {
   /** It has the local driver and no options, so its data is a directory of the engine. */
   readonly isPlain: boolean;
   readonly mountpoint: string;
+  /** The path of the node that it stands for, if any. */
+  readonly hostPath: string | undefined;
 }
 
 /** A running, paused or restarting container that mounts a volume. */
@@ -214,6 +223,7 @@ function toNodeVolume(found: ListedVolume): NodeVolume {
     labels: Labels ?? {},
     isPlain: isPlainVolume(found),
     mountpoint,
+    hostPath: hostPathOf(definitionOf(found)),
     createdAtMs: Date.parse(CreatedAt) || 0,
   };
 }

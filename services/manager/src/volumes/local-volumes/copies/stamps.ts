@@ -7,8 +7,17 @@ import type { NodeVolume } from '../volume-node.ts';
 
 const STAMP_FILE = 'skep-copy.json';
 
-/** Arguments: the names. Prints a line for each, which is empty without a stamp. */
-const READ_SCRIPT = `for name; do head -c 1000 "/volumes/$name/${STAMP_FILE}" 2>/dev/null | tr -d '\\n'; echo; done`;
+/**
+ * Arguments: the names. Prints a line for each, which is empty without a stamp. A host folder is deleted without its
+ * stamp, so one that was created after the stamp has none.
+ */
+const READ_SCRIPT = `
+exec 2>/dev/null
+for name; do
+  file=/volumes/$name/${STAMP_FILE} folder=/folders/$name
+  [ -d "$folder" ] && [ "$(stat -c %W "$folder")" -gt "$(stat -c %Y "$file")" ] || head -c 1000 "$file" | tr -d '\\n'
+  echo
+done`;
 /** Arguments: pairs of a name and its stamp. */
 const WRITE_SCRIPT = `
 set -e
@@ -60,17 +69,20 @@ export async function writeStamps(
 
 async function runScript(
   run: RunOnNode,
-  [first]: readonly NodeVolume[],
+  volumes: readonly NodeVolume[],
   script: string,
   parameters: readonly string[],
 ): Promise<string> {
-  const source = first && directoryOfVolumes(first);
+  const source = volumes[0] && directoryOfVolumes(volumes[0]);
   if (source === undefined) return '';
   const writable = script === WRITE_SCRIPT;
+  const folders = volumes.flatMap(({ name, hostPath }) =>
+    writable || hostPath === undefined ? [] : { source: hostPath, target: `/folders/${name}`, optional: true },
+  );
   const { exitCode, stdout, stderr } = await run({
     role: writable ? 'write-stamps' : 'read-stamps',
     command: ['sh', '-c', script, 'stamps', ...parameters],
-    binds: [{ source, target: '/volumes', writable }],
+    binds: [{ source, target: '/volumes', writable }, ...folders],
     capabilities: WRITE_CAPABILITIES,
     hostUsers: true,
   });
