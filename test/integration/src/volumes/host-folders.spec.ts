@@ -16,7 +16,8 @@ services:
   db:
     image: postgres:15
     environment: { POSTGRES_PASSWORD: secret }
-    volumes: [{ type: bind, source: ${root}/site/db, target: /var/lib/postgresql/data, x-backup: { database: postgres } }]
+    volumes:
+      - { type: bind, source: ${root}/site/db, target: /var/lib/postgresql/data, x-backup: { database: postgres } }
     healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1], interval: 1s, start_period: 2m }
     deploy: { update_config: { monitor: 1s } }
   web:

@@ -1,4 +1,4 @@
-// The swap for a host folder. It may be a mount point, or lie on another disk than the volumes, so its files are copied.
+// The swap for a host folder. It may be a mount point or lie on another disk, so its files are copied.
 import { ATTRIBUTE_OPTIONS } from '../moves/rsync-commands.ts';
 import type { SwapScripts } from './swap-scripts.ts';
 
@@ -58,7 +58,7 @@ if is installed; then
 fi`,
 };
 
-/** rsync's option that leaves a path inside the folder alone. A backslash is special only in a pattern with wildcards. */
+/** rsync's option that spares a path inside the folder. A backslash is special only in a pattern with wildcards. */
 export function exclusionOf(path: string): string {
   return `--exclude=/${/[*?[]/.test(path) ? path.replace(/[*?[\\]/g, '\\$&') : path}`;
 }
