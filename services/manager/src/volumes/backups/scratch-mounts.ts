@@ -3,17 +3,12 @@ import type { Mount, Service, VolumeOperation } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { isSentMount, mountsVolume, OPERATION_LABEL, pathWithin, VOLUME_PIN_LABEL } from '@skep/objects';
 import { WRITE_CAPABILITIES } from '@skep/helper-containers';
-import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts';
+import { SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf, temporaryNameOf } from '../local-volumes/operations/staging.ts';
+import { kindsOf } from './path-kinds.ts';
 
-/** Prints a line for each path. A socket, a FIFO and a device are "special". */
-const KINDS_SCRIPT = `
-for path; do
-  if [ -d "$path" ]; then echo directory; elif [ -f "$path" ]; then echo file
-  elif [ -e "$path" ]; then echo special; else echo missing; fi
-done`;
 /** The root of an overlay has the owner and mode of its upper directory. */
 const UPPER_LAYER_SCRIPT = `
 cd /layer && mkdir -p upper work && chown "$(stat -c %u:%g /live)" upper && chmod "$(stat -c %a /live)" upper`;
@@ -30,7 +25,8 @@ export type ScratchData = 'empty' | 'restored' | 'blank';
 export async function isolateMounts(run: OperationRun, service: Service, data: ScratchData): Promise<readonly Mount[]> {
   const { mounts } = service.spec.task.container;
   const binds = mounts.filter(({ type }) => type === 'bind');
-  const kinds = await kindsOf(run, binds);
+  const paths = binds.map(({ source }) => source);
+  const kinds = await kindsOf(run, run.operation.targetNodeId, paths);
   const isolated: Mount[] = [];
   for (const mount of mounts) {
     const { project: _, ...unpinned } = mount;
@@ -157,19 +153,6 @@ async function reserveName(run: OperationRun, key: string): Promise<string> {
   const viewed = [...new Set([...STAGING_STATE.read(run.operation).viewed, key])];
   await run.save({ parameters: STAGING_STATE.write({ viewed }) });
   return viewNameOf(run.operation, viewed.indexOf(key));
-}
-
-async function kindsOf(run: OperationRun, mounts: readonly Mount[]): Promise<readonly string[]> {
-  if (mounts.length === 0) return [];
-  const binds = mounts.map(({ source }, index) => ({ source, target: `/mounts/${index}`, optional: true }));
-  const command = ['sh', '-c', KINDS_SCRIPT, 'kinds', ...binds.map(({ target }) => target)];
-  const { exitCode, stdout, stderr } = await run.runHelper(run.operation.targetNodeId, {
-    role: 'kinds',
-    command,
-    binds,
-  });
-  if (exitCode === 0) return stdout.split('\n');
-  throw new Interruption(`the service's mounts could not be examined (${stderr})`);
 }
 
 async function canMount(run: OperationRun, name: string): Promise<boolean> {

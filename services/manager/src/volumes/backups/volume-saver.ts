@@ -16,6 +16,7 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { BACKUP_STATE } from '../local-volumes/operations/operation-state.ts';
 import { volumeKeyOf } from '../local-volumes/volume-keys.ts';
 import { dumpOutput, findDumpTask } from './dump-output.ts';
+import { kindsOf } from './path-kinds.ts';
 import { commandsOf } from './recipes/policy-commands.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { savedAtMs, vanished } from './restic/opening.ts';
@@ -172,20 +173,12 @@ async function labelsOf(run: OperationRun, volume: string): Promise<Readonly<Rec
       `The volume "${volume}" does not exist on node ${node.name}. Run "swarmctl volume inspect ${volume}".`,
     );
   }
-  if (found.hostPath === undefined || (await hasPath(run, found.hostPath))) return found.labels;
+  const [kind] = await kindsOf(run, run.operation.sourceNodeId, found.hostPath === undefined ? [] : [found.hostPath]);
+  if (kind !== 'missing') return found.labels;
   throw new OperationFailure(
     `The folder ${found.hostPath} is gone from node ${node.name}. ` +
       `Run "swarmctl volume restore ${volume}", or create it again.`,
   );
-}
-
-async function hasPath(run: OperationRun, source: string): Promise<boolean> {
-  const { exitCode } = await run.runHelper(run.operation.sourceNodeId, {
-    role: 'find-path',
-    command: ['test', '-e', '/path'],
-    binds: [{ source, target: '/path', optional: true }],
-  });
-  return exitCode !== 1;
 }
 
 function emptied(run: OperationRun, volume: string): OperationFailure {
