@@ -2,6 +2,7 @@
 // This writes an empty repository whose key opens at once, in the format of restic's design document.
 import { createCipheriv, createHash, randomBytes, scryptSync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import type { LabCluster } from '@skep/testing';
 
 const COST = { N: 16, r: 1, p: 1 };
 /** Any irreducible polynomial of degree 53 will do. */
@@ -18,6 +19,16 @@ export function createRepository(directory: string, password: string): void {
   writeFileSync(`${directory}/keys/${createHash('sha256').update(key).digest('hex')}`, key);
   const config = { version: 2, id: randomBytes(32).toString('hex'), chunker_polynomial: CHUNKER_POLYNOMIAL };
   writeFileSync(`${directory}/config`, seal(master, config));
+}
+
+/** Makes a new repository in that directory the cluster's, with the secret "password". */
+export async function useLocalRepository(cluster: LabCluster, directory: string): Promise<void> {
+  const [password, file] = ['a password', `${cluster.client.directory}/password`];
+  createRepository(directory, password);
+  writeFileSync(file, password);
+  await cluster.mustSwarmctl(['secret', 'create', 'password', file]);
+  const flags = ['--backup-repository', directory, '--backup-password-secret', 'password'];
+  await cluster.mustSwarmctl(['cluster', 'update', ...flags]);
 }
 
 function keysOf(bytes: Buffer) {

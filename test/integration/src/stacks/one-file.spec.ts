@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { condaForgeProgram, eventually, needsPrograms, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
-import { createRepository } from '../restic-repository.ts';
+import { useLocalRepository } from '../restic-repository.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
 
@@ -224,16 +224,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
   });
 
   it("restores a lost node's volume without waiting for the run that was on it", async () => {
-    createRepository(`${root}/repository`, 'secret');
-    await shell('$S secret create password token', 'boss');
-    await must(
-      'cluster',
-      'update',
-      '--backup-repository',
-      `${root}/repository`,
-      '--backup-password-secret',
-      'password',
-    );
+    await useLocalRepository(fixture.cluster, `${root}/repository`);
     await shell('$S stack run db touch /data/saved');
     await must('volume', 'backup', 'shop_data');
     const earlier = await runs();

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
-import { createRepository } from '../restic-repository.ts';
+import { useLocalRepository } from '../restic-repository.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
 
@@ -102,21 +102,12 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     write({ 'data/rows': 'development' }, ['laptop']);
     for (const folder of ['laptop', 'compose']) symlinkSync('empty', `${root}/${folder}/site/link`);
     mkdirSync(`${root}/compose/data/public`, { recursive: true });
-    createRepository(`${root}/repository`, FILES.key);
     await git('init -q');
     await git('add conf');
     await mustRunCommand(['chown', '-hR', '1000', `${root}/compose`]);
     const env = { DOCKER_HOST: `unix://${fixture.cluster.node('w1').host.dockerSocket}` };
     await mustRunCommand([COMPOSE, '-f', `${root}/compose/compose.yaml`, 'up', '-d'], { env });
-    await must('secret', 'create', 'password', `${root}/laptop/key`);
-    await must(
-      'cluster',
-      'update',
-      '--backup-repository',
-      `${root}/repository`,
-      '--backup-password-secret',
-      'password',
-    );
+    await useLocalRepository(fixture.cluster, `${root}/repository`);
     for (const [name, ...role] of [
       ['shop', 'operator', '--stack', 'shop'],
       ['boss', 'admin'],

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { buildPostgresImage, postgresProgram } from '../databases/postgres-image.ts';
 import { expectIntact } from '../losses.ts';
-import { createRepository } from '../restic-repository.ts';
+import { useLocalRepository } from '../restic-repository.ts';
 
 const PROGRAMS = { 'postgres 15': await postgresProgram(15) };
 
@@ -45,18 +45,8 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
 
   beforeAll(async () => {
     mkdirSync(`${root}/site/db`, { recursive: true });
-    createRepository(`${root}/repository`, 'password');
-    writeFileSync(`${root}/password`, 'password');
     await fixture.cluster.lab.importImage(await buildPostgresImage(15));
-    await must('secret', 'create', 'password', `${root}/password`);
-    await must(
-      'cluster',
-      'update',
-      '--backup-repository',
-      `${root}/repository`,
-      '--backup-password-secret',
-      'password',
-    );
+    await useLocalRepository(fixture.cluster, `${root}/repository`);
     // An inner folder has a pin of its own only if it came first.
     for (const text of [composeFile(root).split('  web:')[0], composeFile(root)]) {
       writeFileSync(`${root}/compose.yaml`, text);
