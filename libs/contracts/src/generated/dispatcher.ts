@@ -661,6 +661,8 @@ export interface FindImage {
   readonly registryAuth: string;
   /** Compares `image`, which then has a digest, with another. */
   readonly comparison?: ImageComparison;
+  /** As in ResolveImageRequest. */
+  readonly onlyDigest?: boolean;
 }
 
 export interface ImageComparison {

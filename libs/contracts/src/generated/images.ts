@@ -76,15 +76,19 @@ export interface ResolveImageRequest {
   readonly serviceName: string;
   /** Another digest of the same repository. `image` must then have a digest too, and the two images are compared. */
   readonly comparedDigest?: string;
+  /** Sends a HEAD request, which registries do not count as a pull. */
+  readonly onlyDigest?: boolean;
 }
 
 export interface ResolveImageResponse {
   /** sha256:… of the manifest or manifest list. */
   readonly digest: string;
-  /** Empty when the engine reports none, and after a comparison. */
+  /** Empty when the engine reports none, after a comparison, and with `only_digest`. */
   readonly platforms: readonly Platform[];
   /** Whether `compared_digest` is the same image for the platforms of all nodes. */
   readonly isSame?: boolean;
+  /** With `only_digest`: the registry has answered 429, and is not to be asked for this long. `digest` is empty. */
+  readonly retryAfterMs?: number;
 }
 
 export interface SetImageNameRequest {

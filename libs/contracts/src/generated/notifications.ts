@@ -24,6 +24,8 @@ export interface AddReceiverRequest {
   readonly delayMs?: number;
   /** The time between heartbeats. Default: 1 minute. Only for heartbeats. */
   readonly intervalMs?: number;
+  /** It is also told of each newer image, once. Not for heartbeats. */
+  readonly imageUpdates?: boolean;
 }
 
 export type AddReceiverResponse = Readonly<Record<never, never>>;
@@ -70,6 +72,7 @@ export interface ReceiverStatus {
   readonly lastAttempt?: DeliveryAttempt;
   readonly waitingCount: number;
   readonly droppedCount: number;
+  readonly imageUpdates?: boolean;
 }
 
 export interface DeliveryAttempt {
@@ -99,6 +102,9 @@ export interface Receiver {
   readonly lastAttempt?: DeliveryAttempt;
   /** How many messages were given up. */
   readonly droppedCount: number;
+  readonly imageUpdates?: boolean;
+  /** The IDs of the news that it was told, for as long as they are true. */
+  readonly told?: NewsItems;
 }
 
 export interface ReportedProblem {
@@ -128,4 +134,10 @@ export interface Notification {
   readonly resolved: readonly ReportedProblem[];
   readonly resolvedCount: number;
   readonly failureCount: number;
+  /** In place of problems: lines about newer images, and scheduled upgrades that have succeeded. */
+  readonly news?: NewsItems;
+}
+
+export interface NewsItems {
+  readonly items: readonly string[];
 }

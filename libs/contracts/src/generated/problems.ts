@@ -21,6 +21,8 @@ export interface ListProblemsResponse {
   readonly unscheduledVolumeCount?: number;
   /** Unset if none of the caller's stacks is in maintenance. */
   readonly maintenances?: MaintenanceSummaries;
+  /** How many of the caller's services have a newer image under their tag. Unset for none. */
+  readonly outdatedServiceCount?: number;
 }
 
 export interface MaintenanceSummaries {

@@ -71,6 +71,8 @@ export interface Maintenance {
   readonly page: string;
   /** IPv4 and IPv6 addresses or CIDRs of the clients that are served as usual. */
   readonly allowedAddresses: readonly string[];
+  /** No request reaches the stack's tasks, and those in flight are ended after 10 s. An upgrade sets it before its backup. */
+  readonly drains?: boolean;
 }
 
 export interface RouteSecret {

@@ -406,4 +406,6 @@ export interface ClusterSpec {
   readonly prometheusUrl?: string;
   /** How long after its certificate has expired a node can still renew it. 0 turns that off. Default: 30 days. */
   readonly nodeCertificateGraceMs?: number;
+  /** Whether the leader asks the registries once a day if the tags of services have moved. Default: true. */
+  readonly checkImages?: boolean;
 }

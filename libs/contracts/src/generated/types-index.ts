@@ -535,6 +535,7 @@ export type {
   EndedProblem,
   ListReceiversRequest,
   ListReceiversResponse,
+  NewsItems,
   Notification,
   NotificationsMethods,
   Receiver,
@@ -919,6 +920,23 @@ export type {
   VolumePlugins,
   VolumeTopology,
 } from './types.ts';
+export type {
+  GetUpgradeRequest,
+  GetUpgradeResponse,
+  ImageChange,
+  ImageUpdate,
+  ListImageUpdatesRequest,
+  ListImageUpdatesResponse,
+  OutdatedDigest,
+  StackUpgrades,
+  TagCheck,
+  Upgrade,
+  UpgradeOutcome,
+  UpgradePhase,
+  UpgradeStackRequest,
+  UpgradeStackResponse,
+  UpgradesMethods,
+} from './upgrades.ts';
 export type {
   MachineUsage,
   UsageGrouping,
