@@ -6,7 +6,7 @@ import { EngineApi, parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
 import { pathSegment } from '../api/engine-http.ts';
 import type { DistributionJson } from '../api/engine-json.ts';
-import { readManifests } from '../registry/read-manifests.ts';
+import { headTag, RateLimit, readManifests } from '../registry/read-manifests.ts';
 import { endpointsOf } from '../registry/registry-endpoints.ts';
 import { isSameImage } from '../registry/same-image.ts';
 
@@ -18,6 +18,7 @@ export interface ImageResolutionOptions {
   /** For X-Registry-Auth; empty for none. */
   readonly registryAuth: string;
   readonly comparison?: ImageComparison;
+  readonly onlyDigest?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -27,6 +28,8 @@ export async function resolveImage(options: ImageResolutionOptions): Promise<Res
   const api = new EngineApi(options.socketPath);
   try {
     if (options.comparison !== undefined) return await compareImages(api, options, options.comparison);
+    const headed = options.onlyDigest === true ? await findDigest(api, options) : undefined;
+    if (headed !== undefined) return headed;
     const reply = await api.call({
       method: 'GET',
       path: `/distribution/${image.split('/').map(pathSegment).join('/')}/json`,
@@ -48,17 +51,35 @@ export async function resolveImage(options: ImageResolutionOptions): Promise<Res
   }
 }
 
-async function compareImages(
-  api: EngineApi,
-  { image, registryAuth, signal: cancelled }: ImageResolutionOptions,
-  comparison: ImageComparison,
-): Promise<ResolveImageResponse> {
+/** How to reach the image's repository, without the engine in between. */
+async function locate(api: EngineApi, { image, registryAuth, signal: cancelled }: ImageResolutionOptions) {
   const signal = AbortSignal.any([cancelled, timeoutSignal(DEADLINE_MS)]);
-  const { path, digest } = mustExist(parseImageReference(image), 'the image reference');
+  const { path, tag, digest } = mustExist(parseImageReference(image), 'the image reference');
   const registry = registryOf(image);
   const repository = registry === 'docker.io' && !path.includes('/') ? `library/${path}` : path;
-  const request = { repository, digests: [comparison.digest, digest], registryAuth, signal };
-  const [one, other] = await readManifests(endpointsOf(registry, await api.info(signal)), request);
+  const endpoints = endpointsOf(registry, await api.info(signal));
+  return { endpoints, request: { repository, registryAuth, signal }, tag, digest };
+}
+
+/** Undefined if the registry names no digest in its answer to HEAD, which the specification once allowed. */
+async function findDigest(api: EngineApi, options: ImageResolutionOptions): Promise<ResolveImageResponse | undefined> {
+  const { endpoints, request, tag } = await locate(api, options);
+  try {
+    const digest = await headTag(endpoints, request, tag);
+    return digest === undefined ? undefined : { digest, platforms: [] };
+  } catch (error) {
+    if (error instanceof RateLimit) return { digest: '', platforms: [], retryAfterMs: error.retryAfterMs };
+    throw error;
+  }
+}
+
+async function compareImages(
+  api: EngineApi,
+  options: ImageResolutionOptions,
+  comparison: ImageComparison,
+): Promise<ResolveImageResponse> {
+  const { endpoints, request, digest } = await locate(api, options);
+  const [one, other] = await readManifests(endpoints, { ...request, digests: [comparison.digest, digest] });
   const isSame = one !== undefined && other !== undefined && isSameImage(one, other, comparison.platforms);
   return { digest, platforms: [], isSame };
 }

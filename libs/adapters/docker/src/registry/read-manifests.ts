@@ -16,13 +16,32 @@ const MANIFEST_TYPES = [
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 const REDIRECTS_MAX = 3;
 
-export interface ManifestRequest {
+/** For a 429 that names no time, and the most that one can ask for. */
+const PAUSE_MS_DEFAULT = 3_600_000;
+const PAUSE_MS_MAX = 24 * 3_600_000;
+
+interface RepositoryRequest {
   /** Such as library/postgres. */
   readonly repository: string;
-  readonly digests: readonly string[];
   /** As in X-Registry-Auth; empty for none. */
   readonly registryAuth: string;
   readonly signal: AbortSignal;
+}
+
+export interface ManifestRequest extends RepositoryRequest {
+  readonly digests: readonly string[];
+}
+
+/** The registry has answered 429. */
+export class RateLimit extends Error {
+  readonly retryAfterMs: number;
+
+  constructor({ url, headers }: Reply) {
+    super(`${url.host} limits the rate of requests (HTTP 429)`);
+    const given = headers['retry-after'] ?? '';
+    const wantedMs = /^\d+$/.test(given) ? 1000 * Number(given) : Date.parse(given) - Date.now();
+    this.retryAfterMs = wantedMs > 0 ? Math.min(wantedMs, PAUSE_MS_MAX) : PAUSE_MS_DEFAULT;
+  }
 }
 
 interface Login {
@@ -37,6 +56,7 @@ interface Call {
   readonly authorization?: string | undefined;
   /** Makes it a POST. */
   readonly form?: URLSearchParams;
+  readonly method?: 'HEAD' | undefined;
 }
 
 interface Reply {
@@ -48,15 +68,35 @@ interface Reply {
 }
 
 /** From the first endpoint that has them all. Each is checked against its digest, so no endpoint is trusted. */
-export async function readManifests(
+export function readManifests(
   endpoints: AsyncIterable<RegistryEndpoint>,
   request: ManifestRequest,
 ): Promise<readonly Manifest[]> {
+  return askInTurn(endpoints, (endpoint) => readFrom(endpoint, request));
+}
+
+/** A tag's digest, from a HEAD request. Undefined if the answer does not have it. Rejects with RateLimit after a 429. */
+export function headTag(
+  endpoints: AsyncIterable<RegistryEndpoint>,
+  request: RepositoryRequest,
+  tag: string,
+): Promise<string | undefined> {
+  return askInTurn(endpoints, async (endpoint) => {
+    const { headers } = await manifestCaller(endpoint, request)(tag, 'HEAD');
+    return /^sha256:[0-9a-f]{64}$/.exec(String(headers['docker-content-digest']))?.[0];
+  });
+}
+
+async function askInTurn<T>(
+  endpoints: AsyncIterable<RegistryEndpoint>,
+  ask: (endpoint: RegistryEndpoint) => Promise<T>,
+): Promise<T> {
   let failure: unknown;
   for await (const endpoint of endpoints) {
     try {
-      return await readFrom(endpoint, request);
+      return await ask(endpoint);
     } catch (cause) {
+      if (cause instanceof RateLimit && !endpoint.isMirror) throw cause;
       failure = new Error(`cannot read a manifest from ${new URL(endpoint.url).host}: ${messageOf(cause)}`, { cause });
     }
   }
@@ -64,17 +104,10 @@ export async function readManifests(
 }
 
 async function readFrom(endpoint: RegistryEndpoint, request: ManifestRequest): Promise<readonly Manifest[]> {
-  const { repository, digests, signal } = request;
   const manifests: Manifest[] = [];
-  let authorization: string | undefined;
-  for (const digest of digests) {
-    const url = new URL(`${endpoint.url}/v2/${repository}/manifests/${digest}`);
-    let reply = await follow(endpoint, { url, authorization }, signal);
-    if (reply.status === 401 && reply.url.origin === url.origin) {
-      authorization = await answerChallenge(reply.headers['www-authenticate'] ?? '', endpoint, request);
-      reply = await follow(endpoint, { url, authorization }, signal);
-    }
-    if (reply.status !== 200) throw new Error(`HTTP ${reply.status} for ${digest}`);
+  const call = manifestCaller(endpoint, request);
+  for (const digest of request.digests) {
+    const reply = await call(digest);
     if (`sha256:${createHash('sha256').update(reply.body).digest('hex')}` !== digest) {
       throw new Error(`the answer does not match ${digest}`);
     }
@@ -83,11 +116,29 @@ async function readFrom(endpoint: RegistryEndpoint, request: ManifestRequest): P
   return manifests;
 }
 
+/** Logs in once. Each call takes a tag or a digest, and rejects unless the answer is 200. */
+function manifestCaller(
+  endpoint: RegistryEndpoint,
+  request: RepositoryRequest,
+): (reference: string, method?: 'HEAD') => Promise<Reply> {
+  let authorization: string | undefined;
+  return async (reference, method) => {
+    const url = new URL(`${endpoint.url}/v2/${request.repository}/manifests/${reference}`);
+    let reply = await follow(endpoint, { url, authorization, method }, request.signal);
+    if (reply.status === 401 && reply.url.origin === url.origin) {
+      authorization = await answerChallenge(reply.headers['www-authenticate'] ?? '', endpoint, request);
+      reply = await follow(endpoint, { url, authorization, method }, request.signal);
+    }
+    if (reply.status !== 200) throw new Error(`HTTP ${reply.status} for ${reference}`);
+    return reply;
+  };
+}
+
 /** The Authorization header for a WWW-Authenticate header: the login itself, or a token from the named service. */
 async function answerChallenge(
   challenge: string,
   endpoint: RegistryEndpoint,
-  { repository, registryAuth, signal }: ManifestRequest,
+  { repository, registryAuth, signal }: RepositoryRequest,
 ): Promise<string | undefined> {
   const login = endpoint.isMirror ? {} : parseSecret<Login>(Buffer.from(registryAuth, 'base64url'));
   const basic =
@@ -123,16 +174,17 @@ async function follow(endpoint: RegistryEndpoint, first: Call, signal: AbortSign
   let call = first;
   for (let redirects = 0; ; redirects += 1) {
     const reply = await send(endpoint, call, signal);
+    if (reply.status === 429) throw new RateLimit(reply);
     const location = reply.status >= 300 && reply.status < 400 ? reply.headers.location : undefined;
     if (location === undefined || redirects === REDIRECTS_MAX) return reply;
     const url = new URL(location, call.url);
-    call = url.origin === call.url.origin ? { ...call, url } : { url };
+    call = url.origin === call.url.origin ? { ...call, url } : { url, method: call.method };
   }
 }
 
 async function send(
   endpoint: RegistryEndpoint,
-  { url, authorization, form }: Call,
+  { url, authorization, form, method }: Call,
   signal: AbortSignal,
 ): Promise<Reply> {
   const { isInsecure, proxyEnv, secureContext } = endpoint;
@@ -140,7 +192,7 @@ async function send(
   const { Agent, request } = url.protocol === 'https:' ? https : http;
   const options = {
     ...{ secureContext, rejectUnauthorized: !isInsecure, agent: new Agent({ proxyEnv }), signal },
-    method: form === undefined ? 'GET' : 'POST',
+    method: method ?? (form === undefined ? 'GET' : 'POST'),
     headers: {
       ...{ accept: `${MANIFEST_TYPES}, application/json`, 'user-agent': 'skep' },
       ...(authorization && { authorization }),
