@@ -19,6 +19,9 @@ const SCRAPE_WAIT_MS = 2_000;
 
 const PROBLEMS_SHOWN_MAX = 3;
 
+/** How long a closed backend may finish its requests. A WebSocket would never end. */
+const CLOSED_GRACE_MS = 10_000;
+
 /** Serves the latest plan, one step at a time, and retries until it is served. */
 export class HaproxyDriver implements NodeProxy {
   problem: string | undefined;
@@ -30,6 +33,8 @@ export class HaproxyDriver implements NodeProxy {
   private plan: ProxyPlan | undefined;
   private routes: readonly CheckedRoute[] = [];
   private credentials: ProxyCredentials | undefined;
+  /** Since when each of the plan's closed backends has been that. */
+  private closedAtMs: ReadonlyMap<string, number> = new Map();
   private isPending = false;
   private failures = 0;
   private sampling: Promise<void> | undefined;
@@ -48,6 +53,8 @@ export class HaproxyDriver implements NodeProxy {
 
   async apply(plan: ProxyPlan | undefined): Promise<void> {
     this.plan = plan;
+    const nowMs = this.options.clock.monotonicMs();
+    this.closedAtMs = new Map(plan?.closedIds?.map((id) => [id, this.closedAtMs.get(id) ?? nowMs]));
     this.credentials = plan && (plan.credentials ?? this.credentials);
     this.isPending = true;
     await this.turn.hold(this.options.signal, async () => {
@@ -59,7 +66,9 @@ export class HaproxyDriver implements NodeProxy {
   async drainingBackends(): Promise<ReadonlySet<string>> {
     return await this.turn.hold(this.options.signal, () => {
       const listed = this.plan?.routes.flatMap(({ backends }) => backends.map(({ id }) => id));
-      return this.instance.findDraining(new Set(listed));
+      const dueMs = this.options.clock.monotonicMs() - CLOSED_GRACE_MS;
+      const closed = new Map([...this.closedAtMs].map(([id, atMs]) => [id, { isOverdue: atMs <= dueMs }]));
+      return this.instance.findDraining(new Set(listed), closed);
     });
   }
 

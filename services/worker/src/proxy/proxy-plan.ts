@@ -5,6 +5,8 @@ export interface ProxyPlan {
   readonly routes: readonly PlannedRoute[];
   /** Backends whose node is down. Unless a route lists them, their requests are ended. */
   readonly lostBackends?: readonly PlannedBackend[];
+  /** Backends that no route lists, and that must get no more requests. Those that they have are soon ended. */
+  readonly closedIds?: readonly string[];
   readonly trustedProxies: readonly string[];
   /** The addresses whose connections may start with a PROXY protocol header. */
   readonly proxyProtocolFrom?: readonly string[];

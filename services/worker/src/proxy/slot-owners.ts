@@ -3,9 +3,12 @@ import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import type { HaproxyMaster } from './haproxy-master.ts';
 import { askBusySlots, parseRequests } from './haproxy-tables.ts';
-import { type Pool, slotNameOf } from './pools.ts';
+import { type Pool, sectionsOf, slotNameOf } from './pools.ts';
 
 type Owners = Map<string, string>;
+
+/** By the IDs of the plan's closed backends, whether their time to finish requests is over. */
+export type ClosedBackends = ReadonlyMap<string, { readonly isOverdue: boolean }>;
 
 /**
  * The ID of the backend in each "POOL/SLOT" of each process, which HAProxy does not know. A file keeps them for the
@@ -44,6 +47,7 @@ export class SlotOwners {
   async findDraining(
     listed: ReadonlySet<string>,
     master: Pick<HaproxyMaster, 'ask' | 'processes'>,
+    closed: ClosedBackends = new Map(),
   ): Promise<Set<string>> {
     const draining = new Set<string>();
     const unlistedIn = (owners: Owners): [string, string][] => [...owners].filter(([, id]) => !listed.has(id));
@@ -54,13 +58,31 @@ export class SlotOwners {
       const unlisted = unlistedIn(owners);
       if (unlisted.length === 0) continue;
       // If a process does not answer, its requests are taken to go on.
-      const busy = await findBusySlots(master, pid, unlisted, pid === current).catch(() => undefined);
+      const busy = await closeSlots(master, pid, unlisted, closed)
+        .then(() => findBusySlots(master, pid, unlisted, pid === current))
+        .catch(() => undefined);
       for (const [slot, id] of unlisted) {
         if (busy?.has(slot) === false) owners.delete(slot);
         else draining.add(id);
       }
     }
     return draining;
+  }
+}
+
+/** An old process knows no maintenance page, and would pass on one more request of each idle connection. */
+async function closeSlots(
+  master: Pick<HaproxyMaster, 'ask'>,
+  pid: number,
+  slots: readonly [string, string][],
+  closed: ClosedBackends,
+): Promise<void> {
+  for (const [slot, id] of slots.filter(([, one]) => closed.has(one))) {
+    const [pool = '', name] = slot.split('/');
+    for (const section of sectionsOf(pool)) {
+      await master.ask(pid, `set server ${section}/${name} state maint`);
+      if (closed.get(id)?.isOverdue === true) await master.ask(pid, `shutdown sessions server ${section}/${name}`);
+    }
   }
 }
 

@@ -26,11 +26,14 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
   };
   const backendsOf = new Map(routing.backends.map((one) => [one.serviceId, one]));
   const maintenances = new Map(routing.proxy.maintenances?.items.map((one) => [one.stack, one.maintenance]));
+  const closedIds: string[] = [];
   const routes = routing.routes.flatMap(({ serviceId, serviceName, routes: ofService, maintenanceStack = '' }) => {
     const maintenance = maintenances.get(maintenanceStack);
     const { ports = [], tasks = [] } = backendsOf.get(serviceId) ?? {};
+    if (maintenance?.drains === true) closedIds.push(...tasks.map(({ taskId }) => taskId));
+    const open = maintenance?.drains === true ? [] : tasks;
     const byPort = new Map(
-      ports.map((port, at) => [port, withSomeWeight(tasks.flatMap((one) => toBackend(one, one.meshPorts[at])))]),
+      ports.map((port, at) => [port, withSomeWeight(open.flatMap((one) => toBackend(one, one.meshPorts[at])))]),
     );
     return ofService.map((route): PlannedRoute => {
       const backends = route.redirectTo === undefined ? byPort.get(route.port ?? ROUTE_DEFAULTS.port) : [];
@@ -45,6 +48,7 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
   return {
     routes: dashboard === undefined ? routes : [...routes, planDashboard(dashboard)],
     ...(lostBackends.length > 0 && { lostBackends }),
+    ...(closedIds.length > 0 && { closedIds }),
     trustedProxies,
     ...(proxyProtocolFrom && { proxyProtocolFrom: proxyProtocolFrom.items }),
     ...(leaving === true && { isLeaving: true }),
