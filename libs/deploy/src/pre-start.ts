@@ -9,11 +9,12 @@ import {
   stackOfSpec,
   STEP_OF_LABEL,
   toSideTask,
+  UPGRADE_LABELS,
 } from '@skep/objects';
 import type { DesiredService } from './desired-state.ts';
 
 /** They decide which images a service may run, and a step has no labels of its own. */
-const IMAGE_LABELS = [ANY_PLATFORM_LABEL, IMAGE_FROM_LABEL];
+const IMAGE_LABELS = [ANY_PLATFORM_LABEL, IMAGE_FROM_LABEL, ...Object.values(UPGRADE_LABELS)];
 
 /** The service's steps, and then the service. Its own image must be resolved, and `resolve` does that for others. */
 export async function withPreStartSteps(

@@ -36,7 +36,7 @@ import { nameDenial } from './stack-names.ts';
 import { type EngineVolume, volumeNameDenial, volumeNamesDenial, volumeNamesOf } from './volume-ownership.ts';
 
 /** The kinds whose objects are named after a volume or a stack, and so claim no name of their own. */
-const RECORD_KINDS: readonly string[] = ['pin', 'revision', 'maintenance'];
+const RECORD_KINDS: readonly string[] = ['pin', 'revision', 'maintenance', 'upgrade'];
 /** The kinds that an operator may write. Every other kind needs an admin. */
 const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', ...RECORD_KINDS];
 

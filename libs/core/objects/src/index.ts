@@ -84,6 +84,7 @@ export {
   listedImageName,
   parseImageReference,
   registryOf,
+  shortDigestOf,
   withDefaultTag,
 } from './images/image-reference.ts';
 export { containsIp, type IpRange, parseIpRange } from './ip/ip-range.ts';
@@ -531,3 +532,5 @@ export { DEFAULT_MAX_ERROR_RATIO, withRequestedErrorRatio } from './services/err
 export { describeFailingRoutes } from './services/failing-routes.ts';
 export { positionOfTask } from './services/task-order.ts';
 export { chooseStackBackup, toStackBackups } from './backups/stack-backups.ts';
+export { findScheduleProblem } from './services/job-schedule.ts';
+export { isLeftOutOfUpgrades, UPGRADE_LABELS, type UpgradePolicy, upgradePolicyOf } from './services/upgrade-policy.ts';

@@ -11,6 +11,8 @@ import type {
   Secret,
   Service,
   StackMaintenance,
+  StackUpgrades,
+  TagCheck,
   StackRevision,
   StandaloneContainer,
   Task,
@@ -40,6 +42,8 @@ export interface StoredObjects {
   readonly certificate: RouteCertificate;
   readonly receiver: Receiver;
   readonly maintenance: StackMaintenance;
+  readonly tag: TagCheck;
+  readonly upgrade: StackUpgrades;
 }
 
 export type ObjectKind = keyof StoredObjects;

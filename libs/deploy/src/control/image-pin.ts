@@ -14,6 +14,7 @@ import {
   isUntrustedName,
   parseImageReference,
   rolledBackImagesOf,
+  shortDigestOf,
   stackOfSpec,
   withDefaultTag,
   withImageId,
@@ -28,6 +29,8 @@ export interface PinOptions {
   readonly findTag: (tagged: string, isQuiet?: boolean) => Promise<ResolveImageResponse | undefined>;
   /** Only a tag that is new to the service is looked up. */
   readonly keepsDigest?: boolean | undefined;
+  /** A tag is then looked up all the same, to say that it has moved. */
+  readonly isPlan?: boolean | undefined;
   /** Default: those stored with the service. */
   readonly readCredentials?: () => Promise<RegistryCredentials | undefined>;
   /** Completes "To keep a service's image, ". */
@@ -67,6 +70,7 @@ async function followTag(spec: ServiceSpec, before: Service, options: PinOptions
   const { container, placement } = before.spec.task;
   const [tagged = '', digest] = container.image.split('@');
   const kept = digest === undefined ? spec : withImage(spec, container.image, placement?.platforms ?? []);
+  if (options.keepsDigest === true && options.isPlan === true) await reportNewerImage(before, options);
   const found = options.keepsDigest === true ? undefined : await options.findTag(tagged);
   if (found === undefined) return kept;
   const image = `${tagged}@${found.digest}`;
@@ -75,7 +79,7 @@ async function followTag(spec: ServiceSpec, before: Service, options: PinOptions
   const serviceName = before.spec.annotations.name;
   const effect = `so a deploy replaces the tasks of ${serviceName}. To keep a service's image, ${options.remedy}.`;
   if (digest === undefined) {
-    options.warn(`The tag ${tagged} gets its first digest, ${shorten(found.digest)}, ${effect}`);
+    options.warn(`The tag ${tagged} gets its first digest, ${shortDigestOf(found.digest)}, ${effect}`);
     return pinned;
   }
   // With an empty ID, the leader holds back an image that was rolled back, and says so itself.
@@ -84,8 +88,23 @@ async function followTag(spec: ServiceSpec, before: Service, options: PinOptions
   const { isSame, problem } = await compare({ image, serviceName, comparedDigest: digest }, options);
   if (isSame) return kept;
   const doubt = problem === undefined ? '' : ` The two images could not be compared: ${problem}.`;
-  options.warn(`The tag ${tagged} has moved from ${shorten(digest)} to ${shorten(found.digest)}, ${effect}${doubt}`);
+  options.warn(
+    `The tag ${tagged} has moved from ${shortDigestOf(digest)} to ${shortDigestOf(found.digest)}, ${effect}${doubt}`,
+  );
   return moved;
+}
+
+/** For a service that keeps its digest. */
+async function reportNewerImage({ spec }: Service, options: PinOptions): Promise<void> {
+  const [tagged = '', comparedDigest] = spec.task.container.image.split('@');
+  const found = comparedDigest === undefined ? undefined : await options.findTag(tagged, true);
+  if (comparedDigest === undefined || found === undefined || found.digest === comparedDigest) return;
+  const [serviceName, stack] = [spec.annotations.name, stackOfSpec(spec) ?? ''];
+  if ((await compare({ image: `${tagged}@${found.digest}`, serviceName, comparedDigest }, options)).isSame) return;
+  options.warn(
+    `The tag ${tagged} has a newer image, and a deploy keeps that of ${serviceName}. ` +
+      `To install it, run "swarmctl stack upgrade --service ${serviceName} ${stack}".`,
+  );
 }
 
 /** Images that cannot be compared count as different, because a release must not be left out. */
@@ -111,11 +130,6 @@ async function findPoolImage(
 ): Promise<ImageName | undefined> {
   const { names } = await images.listImageNames({ names: [name] }, READ);
   return names.find((one) => one.imageId !== '' && !imageNameFor(one, stack)?.inRegistry);
-}
-
-/** The twelve digits that Docker shows of a digest. */
-function shorten(digest: string): string {
-  return digest.replace(/^.*:/, '').slice(0, 12);
 }
 
 function withImage(spec: ServiceSpec, image: string, platforms: readonly Platform[]): ServiceSpec {

@@ -145,6 +145,7 @@ export class ApiWiring {
       images: this.images,
       dashboardPort: Number(options.dashboardAddress.split(':').at(-1)) || undefined,
       loadAcme,
+      logger,
       openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,

@@ -1,5 +1,5 @@
 import type { Runnable } from '@skep/ports';
-import { prepareRestoredImages } from '../orchestration/revisions/successor-images.ts';
+import { findImageProblem, prepareRestoredImages } from '../orchestration/revisions/successor-images.ts';
 import { createBackupComponents } from '../volumes/backups/backup-components.ts';
 import { RootRotator } from '../cluster/ca/root-rotator.ts';
 import { EncryptionGuard } from '../cluster/encryption-guard.ts';
@@ -27,6 +27,9 @@ import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
 import { RouteChecks } from '../orchestration/revisions/route-checks.ts';
 import { RevisionReleases } from '../orchestration/revisions/stack-releases.ts';
+import { TagChecker } from '../engines/images/tag-checker.ts';
+import { UpgradeController } from '../orchestration/upgrades/upgrade-controller.ts';
+import { UpgradeSchedules } from '../orchestration/upgrades/upgrade-schedules.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
 import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
@@ -95,6 +98,15 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
       control: wiring.api.Control,
       prepareImages: (steps, signal) =>
         prepareRestoredImages({ pool, images: wiring.images }, store.view, steps, signal),
+    }),
+    new TagChecker({ ...steady, resolveImage: wiring.api.Images.resolveImage }),
+    new UpgradeSchedules({ ...steady, upgradeStack: wiring.api.Upgrades.upgradeStack }),
+    new UpgradeController({
+      ...steady,
+      timeline,
+      routeChecks,
+      api: { ...wiring.api.Control, ...wiring.api.Stacks, ...wiring.api.StackBackups },
+      fetchImage: (spec, signal) => findImageProblem({ pool, images: wiring.images }, store.view, { spec }, signal),
     }),
     new CertificateController({ ...steady, signer, observer, loadAcme }),
     new Notifier({ ...steady, send: sendRequest }),

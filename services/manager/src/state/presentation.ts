@@ -85,6 +85,8 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'certificate':
     case 'receiver':
     case 'maintenance':
+    case 'tag':
+    case 'upgrade':
       return undefined;
   }
 }

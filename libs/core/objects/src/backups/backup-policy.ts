@@ -7,7 +7,7 @@ import type {
   VolumeBackupPolicy,
 } from '@skep/contracts';
 import { deepEqual } from '../specs/spec-equality.ts';
-import { parseJobSchedule } from '../services/job-schedule.ts';
+import { findScheduleProblem } from '../services/job-schedule.ts';
 import { isLocalVolume, pinningOf } from '../volumes/local-volumes.ts';
 import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
 
@@ -134,9 +134,8 @@ function checkStackPolicy(list: ProblemList, prefix: string, policy: StackBackup
 }
 
 function checkBackupSchedule(list: ProblemList, path: string, schedule: BackupSchedule): void {
-  const parsed = parseJobSchedule(schedule);
-  if (parsed.kind === 'problem') list.add(`${path}.${parsed.field}`, schedule[parsed.field], parsed.wanted);
-  else list.check(parsed.times.firstAfter(0) !== undefined, `${path}.cron`, schedule.cron, 'a date that exists');
+  const problem = findScheduleProblem(schedule);
+  if (problem !== undefined) list.add(`${path}.${problem.field}`, schedule[problem.field], problem.wanted);
 }
 
 function checkBackupRetention(list: ProblemList, path: string, retention: BackupRetention): void {

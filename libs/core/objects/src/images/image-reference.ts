@@ -72,3 +72,8 @@ function splitDomain(name: string): { domain: string; path: string } {
   const isDomain = first === 'localhost' || /[.:]/.test(first) || first !== first.toLowerCase();
   return isDomain ? { domain: first, path: name.slice(slash + 1) } : { domain: '', path: name };
 }
+
+/** The twelve digits that Docker shows of a digest, or of an image that ends with one. */
+export function shortDigestOf(digest: string): string {
+  return digest.replace(/^.*:/, '').slice(0, 12);
+}

@@ -98,3 +98,12 @@ function isTimeZone(name: string): boolean {
     return false;
   }
 }
+
+/** The field of a schedule that is wrong, and what it should be. */
+export function findScheduleProblem(
+  schedule: Pick<JobSchedule, 'cron' | 'timeZone'>,
+): { readonly field: 'cron' | 'timeZone'; readonly wanted: string } | undefined {
+  const parsed = parseJobSchedule(schedule);
+  if (parsed.kind === 'problem') return parsed;
+  return parsed.times.firstAfter(0) === undefined ? { field: 'cron', wanted: 'a date that exists' } : undefined;
+}

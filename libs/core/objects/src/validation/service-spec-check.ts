@@ -16,6 +16,7 @@ import { checkRoutes } from './route-check.ts';
 import { checkLogDriver } from './security-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkAliases, checkLabels, checkName } from './text-check.ts';
+import { checkUpgradeSchedule, UPGRADE_LABELS } from '../services/upgrade-policy.ts';
 import { SHARE_VOLUMES_LABEL } from '../volumes/volume-sharing.ts';
 
 const COUNT_MAX = 0xffff_ffff;
@@ -28,11 +29,13 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   const list = new ProblemList();
   checkName(list, 'annotations.name', spec.annotations.name);
   checkLabels(list, 'annotations.labels', spec.annotations.labels);
-  for (const label of [TAKE_PORTS_LABEL, REACH_STARTING_LABEL, SHARE_VOLUMES_LABEL]) {
+  const { isIncluded, restoresOnFailure } = UPGRADE_LABELS;
+  for (const label of [TAKE_PORTS_LABEL, REACH_STARTING_LABEL, SHARE_VOLUMES_LABEL, isIncluded, restoresOnFailure]) {
     const given = spec.annotations.labels[label] ?? 'false';
     const expected = `"true" or "false" as the value of ${label}`;
     list.check(given === 'true' || given === 'false', 'annotations.labels', given, expected);
   }
+  checkUpgradeSchedule(list, spec);
   checkTask(list, spec.task);
   checkPredefinedNetwork(list, spec);
   if (spec.mode.kind === 'replicated' && spec.mode.replicas !== undefined) {

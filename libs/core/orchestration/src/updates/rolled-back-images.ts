@@ -1,6 +1,6 @@
 // A deploy does not follow a name back to an image that has run and was rolled back.
 import type { Service, Task } from '@skep/contracts';
-import { imageIdentityOf } from '@skep/objects';
+import { imageIdentityOf, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasBegunWork } from '../task-condition.ts';
 import { historyOf } from './service-versions.ts';
@@ -15,7 +15,12 @@ export function withImageRecord(view: StoreView, before: Service, after: Service
   // A program that cannot be executed fails before it is seen to run.
   const hasRun = (task: Task): boolean =>
     imageIdentityOf(task.spec.container) === image && (hasBegunWork(task) || task.status.state === 'failed');
-  const taken = isRollback && view.tasksOfService(before.id).some(hasRun) ? [image] : [];
+  // A migration's run counts for its application, which would otherwise get the image without it.
+  const stack = stackOfSpec(before.spec);
+  const isFellow = ({ id, spec }: Service): boolean => id === before.id || (!!stack && stackOfSpec(spec) === stack);
+  const wasRun = (): boolean =>
+    view.list('service').some((one) => isFellow(one) && view.tasksOfService(one.id).some(hasRun));
+  const taken = isRollback && wasRun() ? [image] : [];
   return withRolledBackImages(after, [...(after.rolledBackImages?.items ?? []), ...taken]);
 }
 

@@ -19,6 +19,7 @@ import type {
   StacksMethods,
   SeriesMethods,
   TrafficMethods,
+  UpgradesMethods,
   UsageMethods,
   UserRole,
   UsersMethods,
@@ -53,6 +54,7 @@ export interface OperatorServices {
   readonly VolumeOperations: VolumeOperationsMethods;
   readonly Backups: BackupsMethods;
   readonly StackBackups: StackBackupsMethods;
+  readonly Upgrades: UpgradesMethods;
   readonly Proxy: ProxyMethods;
   readonly Problems: ProblemsMethods;
   readonly Notifications: NotificationsMethods;
@@ -244,6 +246,12 @@ export const OPERATOR_METHODS: MethodTable = {
     listStackBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
     verifyStack: { ...CHANGE_STACK, object: 'pin' },
     restoreStack: { ...CHANGE_STACK, object: 'pin' },
+  },
+  Upgrades: {
+    listImageUpdates: { ...VIEW, object: 'service', scope: inHandler, filter: messages },
+    checkImageUpdates: { ...CREATE, ...LEADER_READ, object: 'service', scope: inHandler, quota: 'node-requests' },
+    upgradeStack: { ...CHANGE_STACK, object: 'upgrade' },
+    getUpgrade: { ...CHANGE_STACK, ...READ, object: 'upgrade' },
   },
   Proxy: {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },

@@ -1,6 +1,6 @@
 import { isInScope } from '@skep/access';
 import { mustExist } from '@skep/base';
-import type { RpcHandlers } from '@skep/ports';
+import type { Logger, RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { computeActivities } from '../../monitoring/problems/activities.ts';
@@ -30,6 +30,8 @@ import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.t
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
 import type { SuccessorDependencies } from '../../orchestration/revisions/successor-images.ts';
+import { upgradeHandlers } from './upgrades/upgrade-handlers.ts';
+import { outdatedFollowersOf } from '../../engines/images/followed-tags.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
@@ -54,6 +56,7 @@ export interface OperatorApiDependencies
     SuccessorDependencies,
     PipelineDependencies {
   readonly audit: AuditLog;
+  readonly logger: Logger;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
   /** Serves the figures of routes on the leader. */
@@ -74,10 +77,12 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const control = createControlHandlers(dependencies);
   const checked = withBindChecks(withForeignWriterChecks(control, dependencies), dependencies);
   const queries = new RepositoryQueries(dependencies);
+  const images = createImageHandlers(dependencies);
+  const withPlans = { ...dependencies, planChanges: control.planChanges };
   const useCases: OperatorApi = {
     Control: withVolumeWarnings(withImageLosses(checked, dependencies), dependencies),
     Stacks: {
-      ...stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
+      ...stackHandlers(access, withPlans),
       ...maintenanceHandlers(access, dependencies),
       spreadFiles: async (request, { signal }) =>
         spreadFiles(dependencies.pool, await takeInventory(dependencies.pool, signal), request, signal),
@@ -86,7 +91,8 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),
     Backups: backupHandlers(access, dependencies, queries),
-    StackBackups: stackBackupHandlers(access, { ...dependencies, planChanges: control.planChanges }, queries),
+    StackBackups: stackBackupHandlers(access, withPlans, queries),
+    Upgrades: upgradeHandlers(access, { ...withPlans, resolveImage: images.resolveImage }),
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
@@ -97,8 +103,12 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
         const maintenances = listMaintenances(store.view).filter(({ stack }) => isInScope(principal, stack));
+        const outdated = outdatedFollowersOf(store.view).filter(({ stack }) =>
+          isInScope(principal, stack || undefined),
+        );
         return {
           problems,
+          ...(outdated.length > 0 && { outdatedServiceCount: outdated.length }),
           ...(items.length > 0 && { activities: { items } }),
           ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
           ...(maintenances.length > 0 && { maintenances: { items: maintenances } }),
@@ -120,7 +130,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Dashboard: sessionHandlers(access, dependencies),
     Logs: { subscribeLogs: dependencies.subscribeLogs },
     DockerApi: { dialDockerApi: dependencies.dialDockerApi },
-    Images: createImageHandlers(dependencies),
+    Images: images,
     Engines: {
       dialNode: dependencies.dialNode,
       requestTunnel: tunnelRequester(dependencies),

@@ -37,6 +37,13 @@ export function adoptBackup(
     const object = withDoubt(withoutOperation(pin, change.atMs), change.savedAtMs);
     if (object !== pin) actions.push({ action: 'update', kind: 'pin', object });
   }
+  // A running upgrade has long ended too. Continuing it could restore its backup over newer data.
+  for (const { latest, ...record } of store.list('upgrade')) {
+    if (latest === undefined || latest.phase === 'ended') continue;
+    actions.push({ action: 'update', kind: 'upgrade', object: record });
+    if (latest.ownsMaintenance && store.get('maintenance', record.id))
+      actions.push({ action: 'remove', kind: 'maintenance', id: record.id });
+  }
   const outcome = store.apply(change.index, { atMs: change.atMs, preconditions: [], actions });
   if (outcome.kind !== 'applied') throw new Error(`the backup's nodes could not be changed: ${outcome.kind}`);
   return formerManagers.map(({ id }) => id);

@@ -21,7 +21,7 @@ export interface WebRequest {
   readonly body?: string;
 }
 
-/** A notification without problems is a test. */
+/** A notification without problems or news is a test. */
 export function toWebRequest(
   { url, format }: Pick<Receiver, 'url' | 'format'>,
   notification: Notification,
@@ -31,8 +31,8 @@ export function toWebRequest(
   const { name } = cluster.spec.annotations;
   const text = (escape = (line: string): string => line): string =>
     describe(notification, name, TEXT_BYTES_MAX[format], escape);
-  const { id, createdAtMs, problems, problemCount, resolved, resolvedCount } = notification;
-  const event = problemCount > 0 ? 'problem' : resolvedCount > 0 ? 'resolved' : 'test';
+  const { id, createdAtMs, problems, problemCount, resolved, resolvedCount, news } = notification;
+  const event = problemCount > 0 ? 'problem' : resolvedCount > 0 ? 'resolved' : news ? 'news' : 'test';
   switch (format) {
     case 'json':
       return postJson(url, {
@@ -90,13 +90,13 @@ function escapeForSlack(line: string): string {
 }
 
 function describe(
-  { problems, problemCount, resolved, resolvedCount }: Notification,
+  { problems, problemCount, resolved, resolvedCount, news }: Notification,
   clusterName: string,
   bytesMax: number,
   escape: (line: string) => string,
 ): string {
   const footer = escape(`Cluster: ${clusterName}`);
-  let left = problemCount + resolvedCount;
+  let left = problemCount + resolvedCount + (news?.items.length ?? 0);
   if (left === 0) return `This is a test message from Skep.\n${footer}`;
   const ids = new Set(problems.map(({ id }) => id));
   const byCause = Map.groupBy(problems, ({ causeId }) => (ids.has(causeId) ? causeId : ''));
@@ -106,6 +106,7 @@ function describe(
       ...(byCause.get(id) ?? []).slice(0, EFFECTS_SHOWN_MAX).map((effect) => [`  - ${effect.title}`]),
     ]),
     ...resolved.map(({ title }) => [`RESOLVED: ${title}`]),
+    ...(news?.items.map((line) => [line]) ?? []),
   ];
   const more = (): string => `and ${left} more; see "swarmctl status"\n`;
   let text = '';

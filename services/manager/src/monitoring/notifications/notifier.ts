@@ -10,7 +10,8 @@ import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/recon
 import { PROPOSAL_DEADLINE_MS, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { computeReport, computeSightings, type Facts, NO_SIGHTINGS, type Sightings } from './compute-report.ts';
 import { toWebRequest, type WebRequest } from './formats.ts';
-import { type Outcome, retryPauseMs, toNotification, withOutcome, withReport } from './outbox.ts';
+import { computeNews } from './news.ts';
+import { type Outcome, retryPauseMs, toNotification, withNews, withOutcome, withReport } from './outbox.ts';
 
 const PASS_PERIOD_MS = 2_000;
 
@@ -53,6 +54,7 @@ export class Notifier extends KeyedJobs<NotifierDependencies> {
   private async queueReports(signal: AbortSignal): Promise<void> {
     const { store, random } = this.dependencies;
     let known: Facts | undefined;
+    const news = store.view.count('receiver') === 0 ? [] : computeNews(store.view);
     for (const { id, format } of store.view.list('receiver')) {
       if (format !== 'heartbeat') {
         known ??= this.readFacts();
@@ -61,7 +63,8 @@ export class Notifier extends KeyedJobs<NotifierDependencies> {
         await this.update(id, signal, (receiver) => {
           const sightings = computeSightings(this.sightings.get(id) ?? NO_SIGHTINGS, receiver, facts);
           this.sightings.set(id, sightings);
-          return withReport(receiver, computeReport(receiver, sightings, facts), random.objectId(), facts.nowMs);
+          const told = withReport(receiver, computeReport(receiver, sightings, facts), random.objectId(), facts.nowMs);
+          return withNews(told, news, random.objectId(), facts.nowMs);
         });
       }
       if (!this.isBusy(id)) this.mark(id);

@@ -1,6 +1,7 @@
 import { backOffMs } from '@skep/base';
 import type { Notification, Receiver } from '@skep/contracts';
 import type { Report } from './compute-report.ts';
+import { type NewsItem, newsFor } from './news.ts';
 
 const OUTBOX_MAX = 20;
 const LISTED_MAX = 20;
@@ -26,8 +27,6 @@ export function toNotification(
   id: string,
   nowMs: number,
 ): Notification {
-  const cut = (text: string): string =>
-    text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX - 1).toWellFormed()}…` : text;
   return {
     id,
     createdAtMs: nowMs,
@@ -45,9 +44,28 @@ export function toNotification(
 export function withReport(receiver: Receiver, report: Report, id: string, nowMs: number): Receiver {
   const { reported, ended, began, resolved } = report;
   if (began.length + resolved.length === 0) return { ...receiver, reported, ended };
-  const all = [...receiver.outbox, toNotification(report, id, nowMs)];
+  return withMessage({ ...receiver, reported, ended }, toNotification(report, id, nowMs));
+}
+
+/** The same for news. */
+export function withNews(receiver: Receiver, news: readonly NewsItem[], id: string, nowMs: number): Receiver {
+  const { lines, ids } = newsFor(receiver, news);
+  const { told: _, ...untold } = receiver;
+  const told = ids.length === 0 ? untold : { ...untold, told: { items: ids } };
+  if (lines.length === 0) return told;
+  const more = lines.length > LISTED_MAX ? [`and ${lines.length - LISTED_MAX} more`] : [];
+  const items = [...lines.slice(0, LISTED_MAX).map(cut), ...more];
+  return withMessage(told, { ...toNotification({ began: [], resolved: [] }, id, nowMs), news: { items } });
+}
+
+function withMessage(receiver: Receiver, message: Notification): Receiver {
+  const all = [...receiver.outbox, message];
   const outbox = all.slice(-OUTBOX_MAX);
-  return { ...receiver, reported, ended, outbox, droppedCount: receiver.droppedCount + all.length - outbox.length };
+  return { ...receiver, outbox, droppedCount: receiver.droppedCount + all.length - outbox.length };
+}
+
+function cut(text: string): string {
+  return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX - 1).toWellFormed()}…` : text;
 }
 
 /** Records an attempt to deliver the message with this ID. Heartbeats and tests are not in the outbox. */

@@ -2,6 +2,7 @@ import type { Activity, Problem } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import { runningUpgradeOf } from '../../state/stack-upgrades.ts';
 import { joinParts, partsOf } from '../../volumes/local-volumes/operations/operation-records.ts';
 import { kindOf } from '../../volumes/local-volumes/operations/phases.ts';
 import { subjectOfOperation } from './problem.ts';
@@ -16,6 +17,11 @@ export function computeActivities(view: StoreView, problems: readonly Problem[],
   const releases = newestRevisions(view).flatMap(({ stack, number, cause, state, meta, watch }): Activity[] => {
     const about = { subject: 'stack', subjectId: stack, stack, sinceAtMs: meta.createdAtMs } as const;
     return watch ? [{ ...about, title: `The ${cause} of ${stack}`, reason: `revision ${number} is ${state}` }] : [];
+  });
+  const upgrades = view.list('upgrade').flatMap(({ id: stack }): Activity[] => {
+    const { phase, startedAtMs: sinceAtMs = 0 } = runningUpgradeOf(view, stack) ?? {};
+    const title = `The upgrade of ${stack}`;
+    return phase === undefined ? [] : [{ subject: 'stack', subjectId: stack, stack, title, reason: phase, sinceAtMs }];
   });
   const operations = view.list('pin').flatMap(({ id, stack = '', operation }): Activity[] => {
     if (operation === undefined) return [];
@@ -32,5 +38,7 @@ export function computeActivities(view: StoreView, problems: readonly Problem[],
     const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
     return [{ ...about, title: name, reason: wait.text, sinceAtMs: wait.sinceAtMs }];
   });
-  return [...releases, ...operations, ...services].sort((a, b) => a.sinceAtMs - b.sinceAtMs).slice(0, ACTIVITIES_MAX);
+  return [...upgrades, ...releases, ...operations, ...services]
+    .sort((a, b) => a.sinceAtMs - b.sinceAtMs)
+    .slice(0, ACTIVITIES_MAX);
 }

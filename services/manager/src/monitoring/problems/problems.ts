@@ -16,6 +16,7 @@ import { serviceProblems } from './service-problems.ts';
 import { stackProblems, withFailedReleases } from './stack-problems.ts';
 import { stallProblem } from './stall-problem.ts';
 import { unresolvedRuns } from './unresolved-runs.ts';
+import { upgradeProblems } from './upgrade-problems.ts';
 
 /**
  * What is wrong with the cluster: errors first, and causes before what they explain. What is normal, such as an update
@@ -27,6 +28,8 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     const state = judgeService(view, service, nowMs);
     return [...serviceProblems(view, service, state, nowMs), ...routeProblems(view, service, state, nowMs)];
   });
+  // A failed upgrade's problem stands for those of its release.
+  const ofUpgrades = upgradeProblems(view, nowMs);
   const problems = [
     ...quorumProblems(view, quorum),
     ...nodes.flatMap((node) => nodeProblems(view, node, quorum.members)),
@@ -36,7 +39,8 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...encryptionProblems(view, nowMs),
     ...withFailedReleases(view, ofServices),
     ...nodes.flatMap((node) => unresolvedRuns(view, node)),
-    ...stackProblems(view, ofServices, nowMs),
+    ...ofUpgrades,
+    ...stackProblems(view, ofServices, nowMs).filter(({ stack }) => !ofUpgrades.some((one) => one.stack === stack)),
     ...memberProblems(view),
     ...backupProblems(view, nowMs),
     ...imageProblems(view),

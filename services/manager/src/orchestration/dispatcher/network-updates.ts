@@ -166,7 +166,9 @@ export class NetworkUpdates implements Runnable {
     const indexOf = (nodeId: string): number => this.options.sessionOf(nodeId)?.proxyIndex(model) ?? -1;
     const nodeIds = this.liveProxyIds();
     const unsavedNodeIds = nodeIds.filter((nodeId) => this.options.sessionOf(nodeId)?.hasUnsavedMaintenance);
-    return { model, byNode: new Map(nodeIds.map((nodeId) => [nodeId, indexOf(nodeId)])), unsavedNodeIds };
+    const isDraining = (nodeId: string, taskId: string): boolean =>
+      this.options.sessionOf(nodeId)?.proxyProgress.drainingTaskIds.has(taskId) === true;
+    return { model, byNode: new Map(nodeIds.map((nodeId) => [nodeId, indexOf(nodeId)])), unsavedNodeIds, isDraining };
   }
 
   /** A proxy outlives its worker, so one counts until its node is down. */

@@ -19,6 +19,8 @@ export interface ProxyIndexes {
   readonly byNode: ReadonlyMap<string, number>;
   /** The nodes that have not saved the last change of maintenance that they confirmed. */
   readonly unsavedNodeIds: readonly string[];
+  /** Whether a task that the node's proxy no longer lists still has requests there. */
+  readonly isDraining: (nodeId: string, taskId: string) => boolean;
 }
 
 export interface ProxyTrackerOptions {

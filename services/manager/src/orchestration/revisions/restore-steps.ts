@@ -235,9 +235,9 @@ function withScaleOf(recorded: ServiceSpec, current: ServiceSpec, replaced: Serv
   return keepsScale ? { ...spec, mode: current.mode } : spec;
 }
 
-function inDependencyOrder(services: readonly RecordedService[]): readonly RecordedService[] {
+export function inDependencyOrder<T extends RecordedService>(services: readonly T[]): readonly T[] {
   const unvisited = byName(services);
-  const ordered: RecordedService[] = [];
+  const ordered: T[] = [];
   const visit = (name: string): void => {
     const service = unvisited.get(name);
     if (service === undefined) return;

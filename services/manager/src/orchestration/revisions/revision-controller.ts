@@ -19,6 +19,7 @@ import { RevisionHistory } from './revision-history.ts';
 import { fail, noteUnfinishedRuns } from './rollbacks.ts';
 import type { RouteChecks } from './route-checks.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
+import { runningUpgradeOf } from '../../state/stack-upgrades.ts';
 
 const CHECK_PERIOD_MS = 250;
 /** A check that comes this much later shows that the leader itself has stood still. */
@@ -92,7 +93,8 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     const { newest } = history;
     if (newest === undefined) return;
     const { watch } = newest;
-    if (newest.state === 'applying' && this.leases.hasClient(newest)) return;
+    const hasWriter = this.leases.hasClient(newest) || watch?.token === runningUpgradeOf(history.view, stack)?.id;
+    if (newest.state === 'applying' && watch !== undefined && hasWriter) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
       if (target !== undefined && noteUnfinishedRuns(history, target)) return this.commit(history);
@@ -236,7 +238,7 @@ function isOpen({ watch, unpromoted }: StackRevision): boolean {
 }
 
 /** Each step of a rollback can be repeated, so also one that met a conflict or whose outcome is unknown. */
-function mayPass(error: RpcError): boolean {
+export function mayPass(error: RpcError): boolean {
   return isTransient(error) || error.code === 'unknown' || error.code === 'aborted';
 }
 

@@ -48,8 +48,13 @@ export function fail(history: RevisionHistory, error: string, file = ''): void {
     history.markApplied(file);
     if (newest.cause === 'deploy') history.change(() => ({ incomplete: true }));
   }
-  const target = newest?.watch?.rollbackOnFailure === true ? history.lastGood() : undefined;
   history.end({ state: 'failed', error: shortened(error) });
+  if (newest?.watch?.rollbackOnFailure === true) rollBackFailed(history, error, newest.watch.timeoutMs);
+}
+
+/** Starts the automatic rollback of the newest revision, unless there is nothing to return to. */
+export function rollBackFailed(history: RevisionHistory, error: string, timeoutMs: number): void {
+  const target = history.lastGood();
   if (target === undefined) return;
   const later = history.revisions.filter(({ number }) => number > target.number);
   const undone = computePartialUndo(history.view, target, later)?.names;
@@ -58,7 +63,7 @@ export function fail(history: RevisionHistory, error: string, file = ''): void {
     history.change(() => ({
       error: shortened(`${error} The rollback is limited to ${nameSome([...undone], NAMED_MAX)}.`),
     }));
-  beginRollback(history, '', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
+  beginRollback(history, '', target, Math.max(ROLLBACK_TIMEOUT_MS, timeoutMs));
   keepMigrationsProtected(history);
 }
 

@@ -1,10 +1,9 @@
 import { type Principal, roleDenial } from '@skep/access';
 import { hostnameIn, pathWithin, repositoryDirectoryOf } from '@skep/objects';
-import { RpcError } from '@skep/ports';
-import { isUpgraded, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { hostPathOfVolume } from '../../../volumes/backups/stack-volumes.ts';
 import type { HostFolder } from '../../../volumes/local-volumes/operations/operation-state.ts';
-import { deny } from '../base/errors.ts';
+import { deny, requireUpgraded } from '../base/errors.ts';
 
 /** What a restore or undo on that node replaces, if the volume is a host path. Throws RpcError if it may not. */
 export function planHostFolder(
@@ -16,12 +15,7 @@ export function planHostFolder(
   const path = hostPathOfVolume(view, name);
   if (path === undefined) return { warnings: [] };
   deny(roleDenial(principal, 'admin', 'Restoring a path of a node'));
-  if (!isUpgraded(view.cluster())) {
-    throw new RpcError(
-      'failed-precondition',
-      "A host path's restore needs all managers on this version of Skep. Upgrade them first.",
-    );
-  }
+  requireUpgraded(view, "A host path's restore");
   const pinned = view.list('pin').flatMap((pin) => (pin.nodeId === nodeId && hostPathOfVolume(view, pin.id)) || []);
   const repository = repositoryDirectoryOf(view.cluster()?.backups?.repository ?? '') ?? [];
   const spared = [pinned, repository].flat().flatMap((other) => pathWithin(path, other) || []);

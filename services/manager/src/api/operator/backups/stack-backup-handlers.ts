@@ -8,7 +8,7 @@ import type {
 } from '@skep/contracts';
 import { chooseStackBackup, minuteOf, toStackBackups } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { isUpgraded, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { inspectHostPaths } from '../../../engines/projects/host-paths.ts';
 import { withServicesOf } from '../../../orchestration/revisions/stack-releases.ts';
@@ -19,7 +19,7 @@ import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/stac
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny } from '../base/errors.ts';
+import { deny, requireUpgraded } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { callerNameOf } from '../identity.ts';
@@ -152,11 +152,7 @@ export function stackBackupHandlers(
 
 function checked(view: StoreView, stack: string): StoreView {
   checkStackName(stack);
-  if (isUpgraded(view.cluster())) return view;
-  throw new RpcError(
-    'failed-precondition',
-    "A stack's backups need all managers on this version of Skep. Upgrade them first.",
-  );
+  return requireUpgraded(view, "A stack's backup");
 }
 
 function checkRestoreRequest(view: StoreView, request: RestoreStackRequest): void {

@@ -1,9 +1,11 @@
+import type { Principal } from '@skep/access';
 import type {
   BackUpStackRequest,
   BackUpStackResponse,
   HostPathFinding,
   StackBackup,
   VerifyStackResponse,
+  VolumePin,
 } from '@skep/contracts';
 import { isOnNodeDisk, stackOfSpec } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -34,10 +36,7 @@ export function planStackBackup(
   const saved = savedPinsOf(view, stack).filter(
     (pin) => !files.some(({ nodeId, path }) => nodeId === pin.nodeId && path === undeclaredHostPathOf(view, pin.id)),
   );
-  const warnings = [
-    ...unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id))),
-    ...saved.flatMap((pin) => (isRestorable(view, pin.id) ? [] : byHandWarning(pin.id))),
-  ];
+  const warnings = backupWarnings(view, stack, saved);
   const beforeRelease = deployToken === '' ? 0 : deployNumberOf(view, stack, deployToken);
   if (beforeRelease !== 0) {
     const busy = saved.find(({ operation }) => operation !== undefined)?.operation;
@@ -56,6 +55,20 @@ export function planStackBackup(
   const pins = withBackup(parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
   const operation = joinParts(pins.flatMap((pin) => pin.operation ?? []));
   return { kind: 'change', change: writePins(pins), result: () => ({ operation, warnings }) };
+}
+
+/** The warnings of a backup that waits for its turn. Throws RpcError if it could not start then. */
+export function previewStackBackup(view: StoreView, stack: string, principal: Principal): readonly string[] {
+  const saved = savedPinsOf(view, stack).map(({ operation: _, ...pin }) => pin);
+  checkBackup(view, principal, backupPartsOf(view, saved));
+  return backupWarnings(view, stack, saved);
+}
+
+function backupWarnings(view: StoreView, stack: string, saved: readonly VolumePin[]): readonly string[] {
+  return [
+    ...unsavedWarnings(view, stack, new Set(saved.map((pin) => pin.id))),
+    ...saved.flatMap((pin) => (isRestorable(view, pin.id) ? [] : byHandWarning(pin.id))),
+  ];
 }
 
 function byHandWarning(name: string): string {

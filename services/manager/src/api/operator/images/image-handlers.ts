@@ -60,7 +60,13 @@ async function resolveOnNodes(
   const endsAtMs = clock.monotonicMs() + RESOLVE_DEADLINE_MS;
   const auth = registryAuthFor(request, store.view);
   const comparison = comparisonFor(request, store.view);
-  const inquiry = { kind: 'find-image', image: request.image, ...(comparison && { comparison }) } as const;
+  const { image, onlyDigest } = request;
+  const inquiry = {
+    kind: 'find-image',
+    image,
+    ...(comparison && { comparison }),
+    ...(onlyDigest && { onlyDigest }),
+  } as const;
   let firstFailure: string | undefined;
   for (const node of nodesToAsk(store.view)) {
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());

@@ -5,6 +5,7 @@ import { type StoreView, updateOf, writeOf } from '@skep/store';
 import { toWebRequest } from '../../../monitoring/notifications/formats.ts';
 import { toNotification, withOutcome } from '../../../monitoring/notifications/outbox.ts';
 import { sendRequest } from '../../../monitoring/notifications/send-request.ts';
+import { requireUpgraded } from '../base/errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
@@ -25,6 +26,7 @@ export function notificationHandlers(
     addReceiver: async (request, context) => {
       const receiver = parseReceiver(request);
       return access.write(context, (view) => {
+        if (receiver.imageUpdates) requireUpgraded(view, 'News of images');
         if (view.get('receiver', receiver.id) !== undefined) {
           const remedy = `To replace it, first run "swarmctl notify rm ${receiver.id}".`;
           throw new RpcError('already-exists', `The receiver "${receiver.id}" already exists. ${remedy}`);
@@ -63,7 +65,7 @@ export function notificationHandlers(
 }
 
 /** No error quotes the URL, or an invalid name, which may be a URL in the wrong place. */
-function parseReceiver({ name, url, format, delayMs, intervalMs }: AddReceiverRequest): Receiver {
+function parseReceiver({ name, url, format, delayMs, intervalMs, imageUpdates }: AddReceiverRequest): Receiver {
   refuseInvalidName(name);
   if (url.length > URL_LENGTH_MAX) refuse(`The URL is longer than ${URL_LENGTH_MAX} characters.`);
   if (!/^https?:\/\/\S+$/i.test(url) || !URL.canParse(url)) {
@@ -71,12 +73,14 @@ function parseReceiver({ name, url, format, delayMs, intervalMs }: AddReceiverRe
   }
   const isHeartbeat = format === 'heartbeat';
   if (isHeartbeat && delayMs !== undefined) refuse('A heartbeat has no delay. Set its interval instead.');
+  if (isHeartbeat && imageUpdates) refuse('A heartbeat has no messages, so it cannot be told of images.');
   if (!isHeartbeat && intervalMs !== undefined) refuse('Only a heartbeat has an interval. Set the delay instead.');
   const periodMs = isHeartbeat ? (intervalMs ?? INTERVAL_DEFAULT_MS) : (delayMs ?? DELAY_DEFAULT_MS);
   if (periodMs < PERIOD_MIN_MS || periodMs > PERIOD_MAX_MS) {
     refuse(`The ${isHeartbeat ? 'interval' : 'delay'} must be between 1s and 24h.`);
   }
-  return { id: name, meta: EMPTY_META, url, format, periodMs, reported: [], ended: [], outbox: [], droppedCount: 0 };
+  const settings = { url, format, periodMs, ...(imageUpdates && { imageUpdates }) };
+  return { id: name, meta: EMPTY_META, ...settings, reported: [], ended: [], outbox: [], droppedCount: 0 };
 }
 
 function refuseInvalidName(name: string): void {
@@ -95,7 +99,16 @@ function resolveReceiver(view: StoreView, name: string): Receiver {
   throw new RpcError('not-found', `There is no receiver "${name}". See "swarmctl notify ls".`);
 }
 
-function toStatus({ id, url, format, periodMs, lastAttempt, outbox, droppedCount }: Receiver): ReceiverStatus {
+function toStatus({
+  id,
+  url,
+  format,
+  periodMs,
+  lastAttempt,
+  outbox,
+  droppedCount,
+  imageUpdates,
+}: Receiver): ReceiverStatus {
   return {
     name: id,
     origin: new URL(url).origin,
@@ -104,5 +117,6 @@ function toStatus({ id, url, format, periodMs, lastAttempt, outbox, droppedCount
     ...(lastAttempt && { lastAttempt }),
     waitingCount: outbox.length,
     droppedCount,
+    ...(imageUpdates && { imageUpdates }),
   };
 }

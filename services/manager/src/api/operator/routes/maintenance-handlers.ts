@@ -19,6 +19,7 @@ import { listProxyNodes } from './route-status.ts';
 /** A quarter of gRPC's limit for the one message that takes all pages to a proxy node. */
 const ALL_PAGES_BYTES_MAX = 1024 * 1024;
 const UNSAVED = 'It follows the change but cannot save it, so a restart could undo it. Check its disk.';
+const BUSY = 'It still has requests for the stack.';
 
 export interface MaintenanceDependencies {
   /** Undefined unless this manager's dispatcher runs. */
@@ -37,8 +38,11 @@ export function maintenanceHandlers(
 
     getMaintenance: async ({ stack, versionIndex }, context) => {
       const view = await access.read(context);
-      const enabled = view.get('maintenance', stack) !== undefined;
-      return { enabled, unconfirmed: listUnconfirmed(view, proxyIndexes(), versionIndex) };
+      const { maintenance } = view.get('maintenance', stack) ?? {};
+      const drained = maintenance?.drains === true ? servicesOfStack(view, stack) : [];
+      const taskIds = drained.flatMap(({ id }) => view.tasksOfService(id).map((task) => task.id));
+      const unconfirmed = listUnconfirmed(view, proxyIndexes(), versionIndex, taskIds);
+      return { enabled: maintenance !== undefined, unconfirmed };
     },
   };
 }
@@ -98,6 +102,7 @@ function listUnconfirmed(
   view: StoreView,
   indexes: ProxyIndexes | undefined,
   versionIndex: number,
+  drainedTaskIds: readonly string[],
 ): readonly UnconfirmedProxy[] {
   return listProxyNodes(view, view.cluster()?.proxy).flatMap(({ nodeId, hostname, problem }): UnconfirmedProxy[] => {
     const node = mustExist(view.get('node', nodeId), 'a proxy node');
@@ -106,6 +111,8 @@ function listUnconfirmed(
     // A node that a current model leaves out runs no proxy.
     const index = indexes?.byNode.get(nodeId) ?? indexes?.model ?? -1;
     if (index < versionIndex) return [{ ...unconfirmed, expected: true }];
+    if (drainedTaskIds.some((id) => indexes?.isDraining(nodeId, id)))
+      return [{ hostname, reason: BUSY, expected: true }];
     return indexes?.unsavedNodeIds.includes(nodeId) ? [{ hostname, reason: UNSAVED, expected: true }] : [];
   });
 }

@@ -26,6 +26,7 @@ import { protectedMigrations } from '../../../orchestration/revisions/protected-
 import { RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
 import { beginRollback, defaultTarget, fail, handOver } from '../../../orchestration/revisions/rollbacks.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
+import { isLeasedByUpgrade } from '../../../state/stack-upgrades.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import { steadyTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -255,7 +256,8 @@ function holdsUpRollback(history: RevisionHistory): boolean {
 function isBusy(history: RevisionHistory, nowMs: number): boolean {
   const { newest } = history;
   if (newest === undefined) return false;
-  return newest.state === 'applying' || isLeased(newest, nowMs) || protectedMigrations(history).length > 0;
+  const isTaken = isLeased(newest, nowMs) || isLeasedByUpgrade(history.view, history.stack);
+  return newest.state === 'applying' || isTaken || protectedMigrations(history).length > 0;
 }
 
 /** The verdict would tell the caller how another stack's service stands. */

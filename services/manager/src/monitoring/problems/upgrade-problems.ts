@@ -1,0 +1,25 @@
+import type { Problem } from '@skep/contracts';
+import type { StoreView } from '@skep/store';
+import { revisionsOf } from '../../state/stack-revisions.ts';
+import { toProblem } from './problem.ts';
+
+/** An upgrade runs at night, so its failure is shown through the next day. */
+const FAILURE_SHOWN_MS = 24 * 3_600_000;
+
+/** The upgrades that have failed, until somebody releases the stack. One that has left it working also expires. */
+export function upgradeProblems(view: StoreView, nowMs: number): readonly Problem[] {
+  return view.list('upgrade').flatMap(({ id: stack, latest }) => {
+    const { id, outcome = 'succeeded', endedAtMs = 0, summary = '' } = latest ?? {};
+    const isStopped = outcome === 'stopped';
+    if (outcome === 'succeeded' || (!isStopped && nowMs - endedAtMs > FAILURE_SHOWN_MS)) return [];
+    const later = revisionsOf(view, stack).filter(({ meta }) => meta.createdAtMs > endedAtMs);
+    if (later.some(({ state }) => state === 'succeeded')) return [];
+    return toProblem({
+      ...{ key: `upgrade/${id}`, kind: 'update', subject: 'stack', subjectId: stack, stack },
+      severity: isStopped ? 'error' : 'warning',
+      title: `The upgrade of ${stack} ${outcome === 'not-started' ? 'could not start' : 'failed'}`,
+      reason: summary,
+      command: `swarmctl stack ${outcome === 'not-started' ? 'upgrade --plan' : 'history'} ${stack}`,
+    });
+  });
+}
