@@ -7,6 +7,7 @@ import {
   ROUTES_LABEL,
   SHARE_VOLUMES_LABEL,
   TAKE_PORTS_LABEL,
+  UPGRADE_LABELS,
   VOLUME_PIN_LABEL,
 } from '@skep/objects';
 import { isSlipOf } from './nearest-word.ts';
@@ -68,6 +69,13 @@ const SETTINGS: readonly Setting[] = [
   },
   { words: ['sharevolumes', 'sharevolume'], spellings: [[SHARE_VOLUMES_LABEL, SERVICE_LABELS]] },
   { words: ['runonce', 'runsonce'], spellings: [['x-run-once', ON_SERVICE]] },
+  {
+    words: ['upgrade', 'upgrades', 'autoupgrade', 'autoupdate'],
+    spellings: [
+      ['x-upgrade', `at the top level, or as false ${ON_SERVICE}`],
+      [UPGRADE_LABELS.isIncluded, SERVICE_LABELS],
+    ],
+  },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
   { words: ['schedule', 'cron', 'cronjob'], spellings: [['x-schedule', ON_SERVICE]] },
   // The others have names such as x-options, which files use for anything.

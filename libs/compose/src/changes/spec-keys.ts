@@ -24,6 +24,7 @@ import {
   mapRouteSecrets,
   REACH_STARTING_LABEL,
   stackOfSpec,
+  UPGRADE_LABELS,
 } from '@skep/objects';
 import { STATIC_ORIGINS } from '../document-path.ts';
 import { formatAffinity } from '../values/affinity.ts';
@@ -90,6 +91,10 @@ const LABEL_KEYS: ReadonlyMap<string, string> = new Map([
   [`labels.${API_SOCKET_LABEL}`, 'api_socket'],
   [`deploy.labels.${REACH_STARTING_LABEL}`, 'x-reach-starting'],
   [`deploy.labels.${CONTAINER_NAME_LABEL}`, 'container_name'],
+  [`deploy.labels.${UPGRADE_LABELS.isIncluded}`, 'x-upgrade'],
+  [`deploy.labels.${UPGRADE_LABELS.cron}`, 'x-upgrade.schedule'],
+  [`deploy.labels.${UPGRADE_LABELS.timeZone}`, 'x-upgrade.time_zone'],
+  [`deploy.labels.${UPGRADE_LABELS.restoresOnFailure}`, 'x-upgrade.restore_on_failure'],
 ]);
 
 const one =

@@ -1,5 +1,6 @@
 import type { MappingNode } from '../source/source-node.ts';
 import { extentOf, mapChildren, mappingNode, nodeAt, placeOf } from '../source/tree.ts';
+import { POLICY_KEYS } from '../stack/stack-policies.ts';
 import { mergeMappings } from './merge.ts';
 import type { ProjectFiles } from './project-files.ts';
 
@@ -18,9 +19,9 @@ export function importResources(own: MappingNode, included: readonly MappingNode
       if (file === keyPlace.file) continue;
       files.warn({ place: keyPlace, text: `service ${name} is also defined at ${file}:${line}. The two are merged.` });
     }
-    const backup = project.entries.get('x-backup');
-    if (backup !== undefined && backup.value.isAnchored !== true) {
-      files.warn({ place: backup.keyPlace, text: 'x-backup is ignored in an included file. Move it to the main one.' });
+    for (const [key, { keyPlace, value }] of project.entries) {
+      if (!POLICY_KEYS.includes(key) || value.isAnchored === true) continue;
+      files.warn({ place: keyPlace, text: `${key} is ignored in an included file. Move it to the main one.` });
     }
     files.budget.spend('values', extentOf(project).values, project.place);
     const resources = mapChildren(project, (section, key) => (NOT_IMPORTED.test(key) ? undefined : section));

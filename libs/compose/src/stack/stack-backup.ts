@@ -10,18 +10,10 @@ import { toPolicy } from './volume-backups.ts';
 
 const KEY = 'x-backup';
 
-/** The top level without the keys of a volume's policy, which are reported, or without a template of that name. */
+/** The top level without the keys of a volume's policy, which are reported. */
 export function withOnlyStackBackup(root: MappingNode, report: Report): MappingNode {
   const node = nodeAt(root, [KEY]);
   if (node?.kind !== 'mapping') return root;
-  // Files keep their YAML anchors under any name that starts with "x-".
-  if (node.isAnchored === true) {
-    report.ignore(
-      [KEY],
-      "It has an anchor, so it is only a template. Rename it, or for the stack's policy remove the anchor",
-    );
-    return mapAt(root, [KEY], () => undefined);
-  }
   const misplaced = [...node.entries.keys()].filter(
     (key) => VOLUME_BACKUP_KEYS.includes(key) && !STACK_BACKUP_KEYS.includes(key),
   );

@@ -54,6 +54,7 @@ export type ComposeService = Replace<
     readonly restart?: string;
     readonly platform?: string;
     readonly pull_policy?: string;
+    readonly 'x-upgrade'?: boolean;
     readonly container_name?: string;
     readonly pre_start?: readonly StepDocument[];
     readonly scale?: number;
@@ -81,6 +82,13 @@ export type NormalService = Replace<
     readonly configs?: readonly FileReferenceDocument[];
   }
 >;
+
+/** The top-level `x-upgrade`. */
+export interface StackUpgradeDocument {
+  readonly schedule: string;
+  readonly time_zone?: string;
+  readonly restore_on_failure?: boolean;
+}
 
 /** The top-level `x-backup`. */
 export interface StackBackupDocument {

@@ -19,13 +19,21 @@ import type { ServiceEntry } from './service-networks.ts';
 import { withoutBuildSecrets } from './build-secrets.ts';
 import { type StackBuild, toStackBuilds } from './stack-build.ts';
 import { type ComposeModel, escapeModel, toModelService } from './stack-config.ts';
-import type { ComposeResource, ComposeService, NormalResource, StackBackupDocument } from './stack-document.ts';
+import type {
+  ComposeResource,
+  ComposeService,
+  NormalResource,
+  StackBackupDocument,
+  StackUpgradeDocument,
+} from './stack-document.ts';
 import { toStackPolicy, withOnlyStackBackup } from './stack-backup.ts';
 import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-names.ts';
 import { type Findings, Report } from './stack-report.ts';
 import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
 import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
 import { keepsDigest, toArchitecture, toStackContext, toStackService } from './stack-service.ts';
+import { withoutTemplates } from './stack-policies.ts';
+import { toUpgradeLabels } from './stack-upgrade.ts';
 import { withBackupPolicies } from './volume-backups.ts';
 import { type HostMount, hostMountsOf } from './host-mounts.ts';
 import { toPreStartSteps } from './pre-start.ts';
@@ -70,10 +78,10 @@ interface ResourceEntry {
   readonly report: Report;
 }
 
-const checkTopLevel = shapeCheck<{ readonly 'x-backup'?: StackBackupDocument }>(
-  { ...stackSchema, holdsAnchors: true },
-  'compose',
-);
+const checkTopLevel = shapeCheck<{
+  readonly 'x-backup'?: StackBackupDocument;
+  readonly 'x-upgrade'?: StackUpgradeDocument;
+}>({ ...stackSchema, holdsAnchors: true }, 'compose');
 const checkService = shapeCheck<ComposeService>(SECTION_SCHEMAS.services, 'compose');
 const RESOURCE_CHECKS = {
   networks: shapeCheck<ComposeResource>(SECTION_SCHEMAS.networks, 'compose'),
@@ -123,9 +131,8 @@ class StackReading {
   /** The result is valid only if there are no problems. */
   read(sentMounts: StackOptions['sentMounts']): StackObjects {
     const { stack, inputs } = this;
-    const backup = this.report().acceptShape(checkTopLevel(withOnlyStackBackup(this.root, this.report())))?.[
-      'x-backup'
-    ];
+    const top = withOnlyStackBackup(withoutTemplates(this.root, this.report()), this.report());
+    const { 'x-backup': backup, 'x-upgrade': upgrade } = this.report().acceptShape(checkTopLevel(top)) ?? {};
     const policy = backup && toStackPolicy(backup, this.report());
     this.checkTopLevel();
     this.checkLabels();
@@ -147,7 +154,7 @@ class StackReading {
       secrets: resourcesOf(secrets),
       configs: resourcesOf(configs),
     };
-    const context = toStackContext(entries, names, inputs);
+    const context = toStackContext(entries, names, inputs, toUpgradeLabels(upgrade, this.report()));
     const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
     // A service with an invalid shape has no spec, so its volumes would look unused.
     const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, [...volumes.values()], policy);
@@ -193,7 +200,12 @@ class StackReading {
       networks: this.toNetworks(networks, joined),
       volumes: [],
       files: [...this.toFiles('Secret', storedSecrets), ...this.toFiles('Config', configs)],
-      config: escapeModel({ name: stack, ...present('x-backup', backup), ...Object.fromEntries(sections) }),
+      config: escapeModel({
+        name: stack,
+        ...present('x-backup', backup),
+        ...present('x-upgrade', upgrade),
+        ...Object.fromEntries(sections),
+      }),
       builds,
       hostMounts,
       folders: { project: inputs.resolve('.'), home: inputs.resolve('~') },

@@ -74,6 +74,7 @@ const serviceKeys: Keys = {
   pids_limit: ['Default for deploy.resources.limits.pids', integer()],
   container_name: ["Another name on the service's networks, unless it already resolves", text('a name')],
   platform: ['Run only on nodes of this architecture, and build for it', text('a platform such as linux/amd64')],
+  'x-upgrade': ['false leaves the service out of upgrades that do not name it', flag],
   pull_policy: [
     "Whether a deploy follows a tag that has moved (always, the default) or keeps the service's digest",
     text('always, missing, if_not_present or never'),
@@ -160,6 +161,19 @@ export const VOLUME_BACKUP_KEYS: readonly string[] = Object.keys(volumeBackupKey
 const stackBackup: Schema = {
   ...mapping(backupKeys),
   expected: 'a mapping such as { schedule: "0 3 * * *" }',
+  hasExtensions: false,
+};
+
+const stackUpgrade: Schema = {
+  ...mapping(
+    {
+      schedule: ['When newer images are installed', text('a cron expression such as "0 4 * * 0"')],
+      time_zone: ['Time zone of the schedule (default UTC)', text('an IANA time zone such as Europe/Berlin')],
+      restore_on_failure: ['Show the maintenance page until the verdict, and restore the backup after a failure', flag],
+    },
+    ['schedule'],
+  ),
+  expected: 'a mapping such as { schedule: "0 4 * * 0" }',
   hasExtensions: false,
 };
 
@@ -276,5 +290,6 @@ export const stackSchema: Schema = mapping({
     'When all pinned volumes of the stack are saved as one backup, and how many of those are kept',
     stackBackup,
   ],
+  'x-upgrade': ['When the leader installs the newer images of the tags that the services run', stackUpgrade],
   models: MODELS,
 });

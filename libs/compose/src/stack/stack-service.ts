@@ -5,6 +5,7 @@ import {
   isExposed,
   VOLUME_PIN_LABEL,
   withRouteSecrets,
+  UPGRADE_LABELS,
 } from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
@@ -37,12 +38,15 @@ interface StackContext {
   /** By key, the container names that count. */
   readonly containerNames: ReadonlyMap<string, string>;
   readonly inputs: StackInputs;
+  /** From the top-level `x-upgrade`. */
+  readonly upgradeLabels: Readonly<Record<string, string>>;
 }
 
 export function toStackContext(
   entries: ReadonlyMap<string, ServiceEntry>,
   names: StackNames,
   inputs: StackInputs,
+  upgradeLabels: StackContext['upgradeLabels'],
 ): StackContext {
   const awaited = [...entries.values()]
     .flatMap(({ service }) => Object.entries(service.depends_on ?? {}))
@@ -50,6 +54,7 @@ export function toStackContext(
   return {
     names,
     inputs,
+    upgradeLabels,
     links: linkAliases(entries),
     awaited: new Set(awaited),
     containerNames: containerNames(entries),
@@ -81,6 +86,8 @@ export function toStackService(key: string, entry: ServiceEntry, context: StackC
       ...deploy,
       labels: {
         ...present(CONTAINER_NAME_LABEL, context.containerNames.get(key)),
+        ...context.upgradeLabels,
+        ...(service['x-upgrade'] === false && { [UPGRADE_LABELS.isIncluded]: 'false' }),
         ...withStackLabel(toTexts(deploy.labels, ['deploy', 'labels'], report), stack),
       },
       ...present('placement', affinities && { ...placement, affinities }),
