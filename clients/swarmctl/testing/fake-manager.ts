@@ -18,6 +18,7 @@ import type {
   SubscribeLogsRequest,
   SubscribeLogsResponse,
   StackBackupsMethods,
+  UpgradesMethods,
   StacksMethods,
   UsageMethods,
   Task,
@@ -104,6 +105,7 @@ export class FakeManager {
   volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
   backups: Partial<RpcHandlers<BackupsMethods>> = {};
   stackBackups: Partial<RpcHandlers<StackBackupsMethods>> = {};
+  upgrades: Partial<RpcHandlers<UpgradesMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
@@ -156,6 +158,7 @@ export class FakeManager {
     manager.server.addService<VolumeOperationsMethods>('VolumeOperations', manager.operationHandlers(), allow);
     manager.server.addService<BackupsMethods>('Backups', manager.backupHandlers(), allow);
     manager.server.addService<StackBackupsMethods>('StackBackups', manager.stackBackupHandlers(), allow);
+    manager.server.addService<UpgradesMethods>('Upgrades', manager.upgradeHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }
@@ -435,6 +438,16 @@ export class FakeManager {
       listStackBackups: (...call) => this.stackBackups.listStackBackups?.(...call) ?? unused(),
       verifyStack: (...call) => this.stackBackups.verifyStack?.(...call) ?? unused(),
       restoreStack: (...call) => this.stackBackups.restoreStack?.(...call) ?? unused(),
+    };
+  }
+
+  private upgradeHandlers(): RpcHandlers<UpgradesMethods> {
+    const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
+    return {
+      listImageUpdates: (...call) => this.upgrades.listImageUpdates?.(...call) ?? unused(),
+      checkImageUpdates: (...call) => this.upgrades.checkImageUpdates?.(...call) ?? unused(),
+      upgradeStack: (...call) => this.upgrades.upgradeStack?.(...call) ?? unused(),
+      getUpgrade: (...call) => this.upgrades.getUpgrade?.(...call) ?? unused(),
     };
   }
 

@@ -19,6 +19,7 @@ import type {
   ProxyMethods,
   RecoveryMethods,
   StackBackupsMethods,
+  UpgradesMethods,
   StacksMethods,
   StaleRead,
   TrafficMethods,
@@ -60,6 +61,7 @@ export interface Connection {
   readonly volumeOperations: RpcClient<VolumeOperationsMethods>;
   readonly backups: RpcClient<BackupsMethods>;
   readonly stackBackups: RpcClient<StackBackupsMethods>;
+  readonly upgrades: RpcClient<UpgradesMethods>;
   readonly proxy: RpcClient<ProxyMethods>;
   readonly problems: RpcClient<ProblemsMethods>;
   readonly notifications: RpcClient<NotificationsMethods>;
@@ -196,6 +198,7 @@ async function withChannel<T>(
       volumeOperations: cluster.client<VolumeOperationsMethods>('VolumeOperations'),
       backups: cluster.client<BackupsMethods>('Backups'),
       stackBackups: cluster.client<StackBackupsMethods>('StackBackups'),
+      upgrades: cluster.client<UpgradesMethods>('Upgrades'),
       problems: cluster.client<ProblemsMethods>('Problems'),
       notifications: cluster.client<NotificationsMethods>('Notifications'),
       proxy: cluster.client<ProxyMethods>('Proxy'),

@@ -28,6 +28,7 @@ Examples:
 interface AddFlags {
   readonly format?: ReceiverFormat;
   readonly delay?: string;
+  readonly imageUpdates?: boolean;
   readonly heartbeat?: boolean;
   readonly interval?: string;
 }
@@ -48,7 +49,8 @@ function addAdd(parent: Command, terminal: Terminal): Command {
     .argument('<url>', 'URL to post to, or - to read it from stdin')
     .addOption(format.choices(['json', 'slack', 'discord', 'ntfy']))
     .option('--delay <duration>', 'How long a problem must last, or be gone, before it is reported (default: 30s)')
-    .addOption(heartbeat.conflicts(['format', 'delay']))
+    .option('--image-updates', 'Also tell it of each newer image, once')
+    .addOption(heartbeat.conflicts(['format', 'delay', 'imageUpdates']))
     .option('--interval <duration>', 'Time between heartbeats (default: 1m)')
     .addHelpText('after', ADD_HELP);
   return command.action(async (name: string, url: string, flags: AddFlags) => {
@@ -62,6 +64,7 @@ function addAdd(parent: Command, terminal: Terminal): Command {
       format: flags.heartbeat === true ? 'heartbeat' : (flags.format ?? 'json'),
       ...(delay !== undefined && { delayMs: accept('delay', delay, parseDuration(delay)) }),
       ...(interval !== undefined && { intervalMs: accept('interval', interval, parseDuration(interval)) }),
+      ...(flags.imageUpdates && { imageUpdates: true }),
       url: url === '-' ? await readUrl(terminal) : url,
     };
     await withConnection(addressFor(command, terminal), ({ notifications }) =>
@@ -99,7 +102,7 @@ function addLs(parent: Command, terminal: Terminal): Command {
       rows: receivers.map((receiver) => [
         receiver.name,
         receiver.origin,
-        receiver.format,
+        `${receiver.format}${receiver.imageUpdates ? ', with image updates' : ''}`,
         receiver.intervalMs === undefined
           ? `after ${formatDuration(receiver.delayMs ?? 0)}`
           : `every ${formatDuration(receiver.intervalMs)}`,

@@ -50,12 +50,13 @@ export function addStatus(program: Command, terminal: Terminal): void {
         listServices(control),
       ]),
     );
-    const { problems, activities, maintenances, unscheduledVolumeCount = 0 } = listed;
+    const { problems, activities, maintenances, unscheduledVolumeCount = 0, outdatedServiceCount = 0 } = listed;
     const summary = summarise(
       managers,
       nodes,
       services.map(({ status }) => status),
       unscheduledVolumeCount,
+      outdatedServiceCount,
     );
     const inProgress = activities?.items ?? [];
     const maintenance = maintenances?.items ?? [];
@@ -117,6 +118,7 @@ export interface Summary {
   readonly services: { readonly total: number };
   readonly tasks: { readonly running: number; readonly desired: number };
   readonly volumes: { readonly withoutBackupSchedule: number };
+  readonly images: { readonly outdatedServices: number };
   /** The host names by Skep's version. The version is empty for workers that do not report it. */
   readonly versions: readonly { readonly version: string; readonly nodes: readonly string[] }[];
   /** Host names. */
@@ -128,6 +130,7 @@ export function summarise(
   nodes: readonly Node[],
   statuses: readonly ServiceStatus[],
   withoutBackupSchedule: number,
+  outdatedServices = 0,
 ): Summary {
   const leaderId = members.find(({ raftId }) => raftId === leaderRaftId)?.nodeId;
   const leader = nodes.find(({ id }) => id === leaderId);
@@ -153,6 +156,7 @@ export function summarise(
     versions: [...byVersion]
       .map(([version, some]) => ({ version, nodes: namesOf(some) }))
       .sort((a, b) => compareText(a.version, b.version)),
+    images: { outdatedServices },
     rebootRequired: namesOf(nodes.filter(({ description }) => description?.rebootRequired === true)),
   };
 }
@@ -163,6 +167,7 @@ export function describeSummary({
   services,
   tasks,
   volumes,
+  images: { outdatedServices },
   versions,
   rebootRequired,
 }: Summary): string {
@@ -179,6 +184,7 @@ export function describeSummary({
     ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
     ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
     ['Volumes', count === 0 ? undefined : `${count} without a backup schedule; see "swarmctl volume ls"`],
+    ['Images', outdatedServices === 0 ? undefined : `${outdatedServices} outdated; see "swarmctl image outdated"`],
     ['Versions', places.length > 1 ? places.join('; ') : undefined],
     ['Reboot', rebootRequired.length > 0 ? reboot : undefined],
   ]);

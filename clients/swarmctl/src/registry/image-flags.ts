@@ -16,6 +16,8 @@ export interface ImageFlags {
   readonly withRegistryAuth?: boolean;
   /** Commander's name for --no-resolve-image. */
   readonly resolveImage?: boolean;
+  /** Not a flag: the command only plans. */
+  readonly isPlan?: boolean;
 }
 
 /** Adds the flags that control registry access. */
@@ -94,6 +96,7 @@ export function resolveSpecImage(
     images,
     findTag,
     keepsDigest,
+    isPlan: flags.isPlan,
     readCredentials: () => credentialsToSend(image, flags, terminal),
     remedy: `${stackOfSpec(spec) ? 'set "pull_policy: missing" for it, or ' : ''}pass --no-resolve-image`,
     warn: (message) => warn(terminal, message),

@@ -51,6 +51,8 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     )
     .option('--allow-privileged', 'Allow privileged services')
     .option('--no-allow-privileged', 'Reject privileged services; running containers are not affected')
+    .option('--check-images', 'Ask the registries once a day for newer images (the default)')
+    .option('--no-check-images', 'Ask them only in an upgrade, and for "image outdated --refresh"')
     .option('--autolock', 'Require an unlock key to start a manager, and print the key')
     .option('--no-autolock', 'Let managers start without an unlock key; the same as --autolock=false')
     .option('--encrypt', "Encrypt all containers' traffic between nodes with WireGuard; restarts no task")
@@ -101,6 +103,7 @@ const NAMES = [
   'certificate-validity',
   'certificate-grace',
   'allow-privileged',
+  'check-images',
   'prometheus-url',
   'log-driver',
   'log-opt',
@@ -176,6 +179,7 @@ function changeSpec(before: ClusterSpec, flags: FlagReader): ClusterSpec {
     nodeCertificateValidityMs: flags.durationMs('certificate-validity') ?? before.nodeCertificateValidityMs,
     ...present('nodeCertificateGraceMs', flags.durationMs('certificate-grace') ?? before.nodeCertificateGraceMs),
     ...present('allowPrivileged', flags.switch('allow-privileged') ?? before.allowPrivileged),
+    ...present('checkImages', flags.switch('check-images') ?? before.checkImages),
     ...present('imageCollection', changeImageCollection(before.imageCollection, flags)),
     ...present('prometheusUrl', flags.text('prometheus-url') ?? before.prometheusUrl),
     ...present('defaultLogDriver', logDriver),

@@ -11,6 +11,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
 import { findLocalEngine, socketPathOf } from '../../registry/local-engine.ts';
+import { addImageOutdated } from './image-outdated.ts';
 
 const EXAMPLES = `
 The image is loaded into one node's engine, and copied from there to any node that needs it. No registry is involved.
@@ -21,9 +22,9 @@ Example:
 
 /** `swarmctl image` */
 export function addImage(program: Command, terminal: Terminal): void {
-  const command = program
-    .command('image')
-    .description('Manage images')
+  const parent = program.command('image').description('Manage images');
+  addImageOutdated(parent, terminal);
+  const command = parent
     .command('push')
     .description("Copy images from this machine's Docker Engine into the cluster")
     .argument('<image...>', 'Image names')

@@ -9,6 +9,7 @@ const COMMANDS: CommandTable = [
   ['config', async () => (await import('./stack-config.ts')).addStackConfig],
   ['history', async () => (await import('./stack-history.ts')).addStackHistory],
   ['rollback', async () => (await import('./stack-rollback.ts')).addStackRollback],
+  ['upgrade', async () => (await import('./stack-upgrade.ts')).addStackUpgrade],
   ['backup', async () => (await import('./stack-backup.ts')).addStackBackup],
   ['backups', async () => (await import('./stack-backup.ts')).addStackBackups],
   ['verify', async () => (await import('./stack-backup.ts')).addStackVerify],

@@ -42,6 +42,7 @@ export function describeCluster(
     ['Encryption', describeEncryption(cluster)],
     ['Image cleanup', describeImageCollection(cluster.spec)],
     ['Certificates', describeCertificates(cluster)],
+    ['Daily image check', cluster.spec.checkImages === false ? 'off' : undefined],
     ['Prometheus', cluster.spec.prometheusUrl],
     ['Log driver', cluster.spec.defaultLogDriver?.name],
     ['Archive', describeArchive(cluster)],
