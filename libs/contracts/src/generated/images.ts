@@ -6,8 +6,8 @@ import type { ImageTransfer, Platform, RegistryCredentials } from './types.ts';
 
 /**
  * Resolves image tags. Any manager accepts the call and forwards it to the leader. The leader asks a node's engine, so
- * that the engine's mirrors, proxies and certificates apply. Manager nodes are asked first, and only they receive
- * credentials.
+ * that the engine's mirrors, proxies and certificates apply. Manager nodes are asked first. Only they receive
+ * credentials, except that a node which runs the service may get the stored ones.
  *
  * Callers: a manager's certificate, or its local socket.
  */

@@ -67,8 +67,8 @@ export class HaproxyDriver implements NodeProxy {
     return await this.turn.hold(this.options.signal, () => {
       const listed = this.plan?.routes.flatMap(({ backends }) => backends.map(({ id }) => id));
       const dueMs = this.options.clock.monotonicMs() - CLOSED_GRACE_MS;
-      const closed = new Map([...this.closedAtMs].map(([id, atMs]) => [id, { isOverdue: atMs <= dueMs }]));
-      return this.instance.findDraining(new Set(listed), closed);
+      const overdue = [...this.closedAtMs].flatMap(([id, atMs]) => (atMs <= dueMs ? id : []));
+      return this.instance.findDraining(new Set(listed), new Set(overdue));
     });
   }
 

@@ -20,7 +20,7 @@ import { certificateFileOf, FALLBACK_HOST } from './render-certificates.ts';
 import { ADMIN_SOCKET, type Machine, renderFiles, renderSetup, type Setup } from './render-files.ts';
 import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
 import { computeCommands } from './runtime-commands.ts';
-import { type ClosedBackends, SlotOwners } from './slot-owners.ts';
+import { SlotOwners } from './slot-owners.ts';
 import { TrafficTally } from './traffic-tally.ts';
 import { readWorkedPaths, writeWorkedPaths } from './worked-paths.ts';
 
@@ -112,8 +112,8 @@ export class HaproxyInstance {
     this.keepOnly([]);
   }
 
-  async findDraining(listed: ReadonlySet<string>, closed: ClosedBackends): Promise<ReadonlySet<string>> {
-    return this.master.pid === undefined ? new Set() : await this.owners.findDraining(listed, this.master, closed);
+  async findDraining(listed: ReadonlySet<string>, overdue: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+    return this.master.pid === undefined ? new Set() : await this.owners.findDraining(listed, this.master, overdue);
   }
 
   async sampleMetrics(): Promise<void> {

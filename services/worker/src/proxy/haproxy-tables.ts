@@ -90,8 +90,9 @@ export function parseFailures(lines: readonly string[]): FailureLine[] {
 }
 
 /** Reads the answer to "show sess": the "POOL/SLOT" of each request. Some versions hide an old process's statistics. */
-export function parseRequests(answer: string): string[] {
+export function parseRequests(answer: string): { readonly id: string; readonly slot: string }[] {
   // The question itself is always listed.
   if (!answer.includes(' fe=')) throw new Error(`HAProxy listed no requests: ${answer.trim()}`);
-  return [...answer.matchAll(/ be=(\w+) srv=(\w+) /g)].map(([, section = '', slot]) => `${poolOf(section)}/${slot}`);
+  const lines = [...answer.matchAll(/^(\w+): .* be=(\w+) srv=(\w+) /gm)];
+  return lines.map(([, id = '', section = '', slot]) => ({ id, slot: `${poolOf(section)}/${slot}` }));
 }

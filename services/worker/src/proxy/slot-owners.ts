@@ -3,12 +3,9 @@ import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import type { HaproxyMaster } from './haproxy-master.ts';
 import { askBusySlots, parseRequests } from './haproxy-tables.ts';
-import { type Pool, sectionsOf, slotNameOf } from './pools.ts';
+import { type Pool, slotNameOf } from './pools.ts';
 
 type Owners = Map<string, string>;
-
-/** By the IDs of the plan's closed backends, whether their time to finish requests is over. */
-export type ClosedBackends = ReadonlyMap<string, { readonly isOverdue: boolean }>;
 
 /**
  * The ID of the backend in each "POOL/SLOT" of each process, which HAProxy does not know. A file keeps them for the
@@ -43,11 +40,11 @@ export class SlotOwners {
     for (const pid of this.byProcess.keys()) if (!pids.includes(pid)) this.byProcess.delete(pid);
   }
 
-  /** The backends that are not listed, and have requests or can still get some. */
+  /** The backends that are not listed, and have requests or can still get some. Those of `overdue` ones are ended. */
   async findDraining(
     listed: ReadonlySet<string>,
     master: Pick<HaproxyMaster, 'ask' | 'processes'>,
-    closed: ClosedBackends = new Map(),
+    overdue: ReadonlySet<string> = new Set(),
   ): Promise<Set<string>> {
     const draining = new Set<string>();
     const unlistedIn = (owners: Owners): [string, string][] => [...owners].filter(([, id]) => !listed.has(id));
@@ -57,10 +54,11 @@ export class SlotOwners {
     for (const [pid, owners] of this.byProcess) {
       const unlisted = unlistedIn(owners);
       if (unlisted.length === 0) continue;
+      const ended = unlisted.flatMap(([slot, id]) => (overdue.has(id) ? slot : []));
+      // After a failure, the slots are still busy at the next look.
+      await endRequests(master, pid, ended).catch(() => undefined);
       // If a process does not answer, its requests are taken to go on.
-      const busy = await closeSlots(master, pid, unlisted, closed)
-        .then(() => findBusySlots(master, pid, unlisted, pid === current))
-        .catch(() => undefined);
+      const busy = await findBusySlots(master, pid, unlisted, pid === current).catch(() => undefined);
       for (const [slot, id] of unlisted) {
         if (busy?.has(slot) === false) owners.delete(slot);
         else draining.add(id);
@@ -70,20 +68,11 @@ export class SlotOwners {
   }
 }
 
-/** An old process knows no maintenance page, and would pass on one more request of each idle connection. */
-async function closeSlots(
-  master: Pick<HaproxyMaster, 'ask'>,
-  pid: number,
-  slots: readonly [string, string][],
-  closed: ClosedBackends,
-): Promise<void> {
-  for (const [slot, id] of slots.filter(([, one]) => closed.has(one))) {
-    const [pool = '', name] = slot.split('/');
-    for (const section of sectionsOf(pool)) {
-      await master.ask(pid, `set server ${section}/${name} state maint`);
-      if (closed.get(id)?.isOverdue === true) await master.ask(pid, `shutdown sessions server ${section}/${name}`);
-    }
-  }
+/** One by one, because an old process refuses commands for a whole server. */
+async function endRequests(master: Pick<HaproxyMaster, 'ask'>, pid: number, slots: readonly string[]): Promise<void> {
+  if (slots.length === 0) return;
+  const requests = parseRequests(await master.ask(pid, 'show sess')).filter(({ slot }) => slots.includes(slot));
+  for (const { id } of requests) await master.ask(pid, `shutdown session ${id}`);
 }
 
 async function findBusySlots(
@@ -92,7 +81,7 @@ async function findBusySlots(
   slots: readonly [string, string][],
   isCurrent: boolean,
 ): Promise<Set<string>> {
-  if (!isCurrent) return new Set(parseRequests(await master.ask(pid, 'show sess')));
+  if (!isCurrent) return new Set(parseRequests(await master.ask(pid, 'show sess')).map(({ slot }) => slot));
   const pools = new Set(slots.map(([slot]) => slot.slice(0, slot.indexOf('/'))));
   return await askBusySlots([...pools], (line) => master.ask(pid, line));
 }

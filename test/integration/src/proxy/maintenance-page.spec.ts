@@ -63,6 +63,23 @@ describe('a route in maintenance', () => {
     expect(readdirSync(`${node.directory}/run`).filter((name) => name.endsWith('.html'))).toEqual([]);
   });
 
+  it('lets a closed task finish a request, and ends one that does not end', async () => {
+    const held = [];
+    const port = await node.listen(
+      createServer((_, response) => held.push(response.writeHead(200)) && response.write('a')),
+    );
+    await serve([{ ...route(), backends: [{ id: 'slow', address: '127.0.0.1', port, weight: 1 }] }]);
+    const [finished, endless] = [await node.open(SHOP), await node.open(SHOP)];
+    await serve([{ ...route(ON), backends: [] }], { closedIds: ['slow'] });
+    expect(await node.ask({ do: 'draining' })).toEqual(['slow']);
+    held[0].end('b');
+    expect(await text(finished)).toBe('ab');
+    const cut = expect(text(endless)).rejects.toThrow();
+    const isDrained = async () => (await node.ask({ do: 'draining' })).length === 0;
+    await eventually(isDrained, { timeoutMs: 40_000, what: 'the end of the request, before its timeout' });
+    await cut;
+  });
+
   it('leaves other paths, challenges, health checks and metrics alone, and survives an oversized page', async () => {
     const oversized = { ...ON, page: 'x'.repeat(40_000) };
     const others = [route(undefined, { path: '/open' }), route({ ...ON, page: 'Soon' }, { path: '/own' })];

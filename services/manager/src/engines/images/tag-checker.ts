@@ -91,7 +91,7 @@ async function examine(
       throw error;
     });
   let problem: string | undefined;
-  for (const serviceName of namesByCredentials(followers)) {
+  for (const serviceName of namesByCredentials(store.view, followers)) {
     const answer = await ask({ image: tag, serviceName, onlyDigest: true });
     if (answer instanceof RpcError) {
       problem ??= answer.message.slice(0, ERROR_LENGTH_MAX).toWellFormed().replace(/\.$/, '');
@@ -121,13 +121,14 @@ function findPause(view: StoreView, tag: string, nowMs: number): number | undefi
     .find(({ id, pausedUntilMs = 0 }) => pausedUntilMs > nowMs && registryOf(id) === registryOf(tag))?.pausedUntilMs;
 }
 
-/** One service for each login. Those with credentials come first. */
-function namesByCredentials(followers: readonly Follower[]): readonly string[] {
+/** One service for each login, if possible one whose nodes can be asked. Those with credentials come first. */
+export function namesByCredentials(view: StoreView, followers: readonly Follower[]): readonly string[] {
+  const runs = ({ service }: Follower): number =>
+    Number(view.tasksOfService(service.id).some(({ status }) => status.state === 'running'));
   const names = new Map(
-    followers.map(({ service, tag }) => [
-      credentialsFor(service, tag)?.registryAuth ?? '',
-      service.spec.annotations.name,
-    ]),
+    followers
+      .toSorted((a, b) => runs(a) - runs(b))
+      .map(({ service, tag }) => [credentialsFor(service, tag)?.registryAuth ?? '', service.spec.annotations.name]),
   );
   return [...names].sort(([a], [b]) => Number(a === '') - Number(b === '')).map(([, name]) => name);
 }

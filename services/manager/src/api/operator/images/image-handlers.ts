@@ -68,15 +68,17 @@ async function resolveOnNodes(
     ...(onlyDigest && { onlyDigest }),
   } as const;
   let firstFailure: string | undefined;
-  for (const node of nodesToAsk(store.view)) {
+  const isTrusted = trustFor(request, store.view);
+  for (const node of nodesToAsk(store.view, isTrusted)) {
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
     if (leftMs <= 0) break;
     const name = hostnameOf(node);
-    const registryAuth = node.role === 'manager' ? auth : '';
+    const registryAuth = isTrusted(node) ? auth : '';
     try {
       const answer = await askNode(node.id, { ...inquiry, registryAuth }, leftMs, signal);
       if (answer.foundImage !== undefined) return answer.foundImage;
-      const hint = registryAuth === auth ? '' : ' (without credentials, which are sent only to managers)';
+      const hint =
+        registryAuth === auth ? '' : " (without credentials, which only managers and their service's nodes get)";
       firstFailure ??= `node ${name}${hint}: ${answer.error}`;
     } catch (error) {
       if (!(error instanceof RpcError) || signal.aborted) throw error;
@@ -99,12 +101,21 @@ function comparisonFor(
   return { digest, platforms: [...new Map(platforms.map((one) => [`${one.os}/${one.architecture}`, one])).values()] };
 }
 
-/** Managers first. */
-function nodesToAsk(view: StoreView): readonly Node[] {
+/** Which nodes may get the request's credentials. A node that runs a service has the stored ones anyway. */
+function trustFor({ credentials, serviceName }: ResolveImageRequest, view: StoreView): (node: Node) => boolean {
+  const service = credentials === undefined ? view.byName('service', serviceName) : undefined;
+  const tasks = service?.registryCredentials === undefined ? [] : view.tasksOfService(service.id);
+  const nodeIds = new Set(tasks.flatMap(({ nodeId, status }) => (status.state === 'running' ? nodeId : [])));
+  return ({ id, role }) => role === 'manager' || nodeIds.has(id);
+}
+
+/** Managers first, and then the other trusted ones. */
+function nodesToAsk(view: StoreView, isTrusted: (node: Node) => boolean): readonly Node[] {
+  const rankOf = (node: Node): number => Number(node.role === 'manager') + Number(isTrusted(node));
   return view
     .list('node')
     .filter(({ status }) => status.state === 'ready')
-    .sort((a, b) => Number(b.role === 'manager') - Number(a.role === 'manager'))
+    .sort((a, b) => rankOf(b) - rankOf(a))
     .slice(0, NODES_ASKED_MAX);
 }
 

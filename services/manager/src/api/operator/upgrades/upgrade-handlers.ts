@@ -11,7 +11,7 @@ import { deepEqual, NO_BACKUP_REPOSITORY, routesOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { type Follower, followersOf, toImageUpdates } from '../../../engines/images/followed-tags.ts';
-import { checkTags, type TagCheckDependencies } from '../../../engines/images/tag-checker.ts';
+import { checkTags, namesByCredentials, type TagCheckDependencies } from '../../../engines/images/tag-checker.ts';
 import { RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
 import { ROLLBACK_TIMEOUT_MS } from '../../../orchestration/revisions/rollbacks.ts';
 import {
@@ -56,8 +56,10 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
     throw new RpcError('aborted', `An upgrade, release or restore of stack "${stack}" is in progress. ${remedy}`);
   };
   const withPlatforms = async (changes: readonly ImageChange[], context: CallContext): Promise<ImageChange[]> => {
-    const groups = [...Map.groupBy(changes, ({ after }) => after)].map(async ([image, [first]]) => {
-      const { platforms } = await resolveImage({ image, serviceName: first?.service ?? '' }, context);
+    const groups = [...Map.groupBy(changes, ({ after }) => after)].map(async ([image, own]) => {
+      const services = own.flatMap(({ service }) => store.view.byName('service', service) ?? []);
+      const [serviceName = ''] = namesByCredentials(store.view, followersOf(store.view, services));
+      const { platforms } = await resolveImage({ image, serviceName }, context);
       return [image, platforms] as const;
     });
     const found = new Map(await Promise.all(groups));
