@@ -8,7 +8,7 @@ import https from 'node:https';
 import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { readManifests } from './read-manifests.ts';
+import { headTag, readManifests } from './read-manifests.ts';
 import { endpointsOf } from './registry-endpoints.ts';
 
 const INDEX = '{"manifests":[]}';
@@ -127,4 +127,30 @@ it.each([
   const deadline = new AbortController();
   const host = await serve((_, response) => answer(response, deadline));
   await expect(read(host, INSECURE, deadline)).rejects.toThrow(message);
+});
+
+const head = (host) => {
+  const registryAuth = btoa(JSON.stringify({ username: 'lab', password: 'word' }));
+  const request = { repository: 'db', registryAuth, signal: new AbortController().signal };
+  return headTag(endpointsOf(host, INSECURE, directory), request, '17');
+};
+
+it("asks for a tag's digest with HEAD alone", async () => {
+  const seen = [];
+  const answer = (_, response) => response.writeHead(200, { 'docker-content-digest': DIGEST }).end();
+  const host = await serve((request, response) => {
+    seen.push(`${request.method} ${request.url}`);
+    locked('Basic realm="lab"', BASIC, answer)(request, response);
+  });
+  expect([await head(host), seen]).toEqual([DIGEST, Array(2).fill('HEAD /v2/db/manifests/17')]);
+  expect(await head(await serve(open))).toBeUndefined();
+});
+
+it.each([
+  [{ 'retry-after': '120' }, 120_000],
+  [{ 'retry-after': 'Fri, 01 Jan 2100 00:00:00 GMT' }, 24 * 3_600_000],
+  [{}, 3_600_000],
+])('takes the pause of a 429 with the headers %j', async (headers, retryAfterMs) => {
+  const host = await serve((_, response) => response.writeHead(429, headers).end());
+  await expect(head(host)).rejects.toMatchObject({ retryAfterMs });
 });

@@ -43,7 +43,9 @@ export class TagChecker extends KeyedJobs<LoopDependencies & TagCheckDependencie
 }
 
 function isDue(view: StoreView, follower: Follower, nowMs: number): boolean {
-  const { checkedAtMs = 0, pausedUntilMs, error } = view.get('tag', follower.tag) ?? {};
+  const check = view.get('tag', follower.tag);
+  if (check === undefined) return true;
+  const { checkedAtMs, pausedUntilMs, error } = check;
   if (pausedUntilMs !== undefined) return nowMs >= pausedUntilMs;
   // A time in the future comes from a wrong clock.
   if (Math.abs(nowMs - checkedAtMs) >= CHECK_PERIOD_MS) return true;
