@@ -28,7 +28,8 @@ services:
       - |
         [ "$$RELEASE" = "$\${RELEASE#bad}" ]
         mkdir -p /site/cgi-bin; echo "$$RELEASE" > /site/index.html
-        printf '%s\\n' '#!/bin/sh' 'echo "$$QUERY_STRING" >> /data/rows; printf "Content-Length: 0\\r\\n\\r\\n"' > /site/cgi-bin/add
+        printf '%s\\n' '#!/bin/sh' 'echo "$$QUERY_STRING" >> /data/rows' \\
+          'printf "Content-Length: 0\\r\\n\\r\\n"' > /site/cgi-bin/add
         chmod +x /site/cgi-bin/add
         exec httpd -f -p 80 -h /site
     init: true

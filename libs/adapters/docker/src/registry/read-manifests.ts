@@ -75,7 +75,7 @@ export function readManifests(
   return askInTurn(endpoints, (endpoint) => readFrom(endpoint, request));
 }
 
-/** A tag's digest, from a HEAD request. Undefined if the answer does not have it. Rejects with RateLimit after a 429. */
+/** A tag's digest, from a HEAD request. Undefined if the answer lacks it. Rejects with RateLimit after a 429. */
 export function headTag(
   endpoints: AsyncIterable<RegistryEndpoint>,
   request: RepositoryRequest,

@@ -1,7 +1,8 @@
 // Takes the failure action of one update, or of several that have failed together.
 import { mustExist } from '@skep/base';
-import type { Service, UpdateStatus } from '@skep/contracts';
-import { resolveUpdateConfig } from '@skep/objects';
+import type { Service, ServiceSpec, UpdateStatus } from '@skep/contracts';
+import { resolveUpdateConfig, stackOfSpec } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
 import type { ServiceContext } from '../task-condition.ts';
 import { keepsData } from '../verdicts/backends.ts';
@@ -50,6 +51,15 @@ export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdi
   return failAll(context, failures);
 }
 
+/** Only an upgrade knows whether its former images may run on the data, so it decides about the way back to them. */
+function isLeftToUpgrade(view: StoreView, from: ServiceSpec, to: ServiceSpec): boolean {
+  const upgrade = view.get('upgrade', stackOfSpec(from) ?? '')?.latest;
+  if (upgrade === undefined || upgrade.outcome === 'succeeded') return false;
+  return upgrade.changes.some(
+    ({ before, after }) => after === from.task.container.image && before === to.task.container.image,
+  );
+}
+
 /** A rollback can hand a backup policy to another failed service, and a change may write each service only once. */
 function failAll(context: ServiceContext, failures: readonly UpdateFailure[]): ChangeDraft {
   const { view, now } = context;
@@ -66,7 +76,7 @@ function failAll(context: ServiceContext, failures: readonly UpdateFailure[]): C
     const target = failure.rollsBack ? rollbackTarget(service, { replacesTasks: true }) : undefined;
     if (status.state === 'rollback-started') {
       write(service, { ...status, state: 'rollback-paused', message: `rollback paused ${failureReason}` }, failure);
-    } else if (target === undefined) {
+    } else if (target === undefined || isLeftToUpgrade(view, service.spec, target.spec)) {
       write(service, { ...status, state: 'paused', message: `update paused ${failureReason}` }, failure);
     } else {
       // A version whose update has completed would remain a target for rollbacks.

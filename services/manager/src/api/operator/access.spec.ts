@@ -145,6 +145,7 @@ const OF_OPERATORS = [
   'Users',
   'VolumeOperations',
   'Stacks',
+  'Upgrades',
   'VolumePins',
 ];
 /** The service whose callers an RPC has. */

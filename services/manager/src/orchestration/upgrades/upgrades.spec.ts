@@ -12,6 +12,7 @@ const MIGRATING = {
   web: { image: 'app:1', depends_on: { zmigrate: { condition: 'service_completed_successfully' } } },
 };
 const WITH_DATA = { db: { image: 'pg:17', volumes: ['data:/data'] }, web: { image: 'app:1' } };
+const EAGER = { update_config: { failure_action: 'rollback' } };
 
 async function aWorld(services, registry = {}) {
   const world = new UpgradeWorld();
@@ -55,14 +56,21 @@ describe('an upgrade', () => {
   it.each([
     ['a migration', MIGRATING, { 'app:1': 'bad' }, 'shop_zmigrate'],
     ['a service with a pinned volume', WITH_DATA, { 'app:1': 'bad', 'pg:17': '2' }, 'shop_db'],
+    ['one that asks for rollbacks', { db: { ...WITH_DATA.db, deploy: EAGER } }, { 'pg:17': 'bad' }, 'shop_db'],
   ])('stops once %s has run the new image, and blocks the next', async (_, services, registry, writer) => {
     const world = await aWorld(services, registry);
     const { outcome, summary } = await world.upgrade({ withoutBackup: true });
     expect([outcome, summary]).toEqual(['stopped', expect.stringContaining(`new image of ${writer} may have`)]);
     expect(Object.values(world.builds())).not.toContain('1');
     expect(problemsOf(world, DAYS_MS)).toMatchObject([{ severity: 'error' }]);
-    world.registry['app:1'] = '3';
+    Object.assign(world.registry, { 'app:1': '3', 'pg:17': '3' });
     await expect(world.begin({ withoutBackup: true })).rejects.toThrow('Only a stack that works is upgraded');
+  });
+
+  it('rolls back a service without data that asks for rollbacks', async () => {
+    const world = await aWorld({ web: { ...PLAIN.web, deploy: EAGER } }, { 'app:1': 'bad' });
+    expect(await world.upgrade()).toMatchObject({ outcome: 'rolled-back' });
+    expect(world.builds()).toEqual({ web: '1' });
   });
 
   it('rolls back beside a database whose image has not changed', async () => {

@@ -13,6 +13,7 @@ function aView({ tasks = [], inRegistry = false } = {}) {
   return {
     cluster: () => aCluster(),
     get: (_, id) => (id === record.id ? record : undefined),
+    list: () => [aService()],
     tasksOfService: () => tasks,
   };
 }
