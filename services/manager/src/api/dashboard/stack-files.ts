@@ -30,12 +30,12 @@ type Source = { readonly file: object; readonly variables: readonly VariableUse[
 type Readers = Pick<StackReaders, 'read'>;
 
 export const plan: PageHandler<'planStack'> = (request, call) =>
-  withStack(request, call, threads, async (control, stack) => ({
+  withStack(request, call, { readers: threads, isPlan: true }, async (control, stack) => ({
     plan: inFileKeys(await planStack(control, stack, clientOf<Stacks>(call, 'Stacks'))),
   }));
 
 export const deploy = (request: StackFileRequest, call: StackCall, readers: Readers = threads): Promise<void> =>
-  withStack(request, call, readers, async (control, stack, warnings, source) => {
+  withStack(request, call, { readers, isPlan: false }, async (control, stack, warnings, source) => {
     await deployStack(control, stack, {
       revision: {
         ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), ...source, rollbackOnFailure: false },
@@ -57,7 +57,7 @@ export const deploy = (request: StackFileRequest, call: StackCall, readers: Read
 async function withStack(
   request: StackFileRequest,
   call: StackCall,
-  readers: Readers,
+  { readers, isPlan }: { readonly readers: Readers; readonly isPlan: boolean },
   use: (
     control: Control,
     stack: StackRequest,
@@ -78,7 +78,7 @@ async function withStack(
   if (stack === undefined) return call.send(read);
   const warnings = [...read.warnings];
   try {
-    const resolveImage = imageResolver(request, call, warnings);
+    const resolveImage = imageResolver(request, call, warnings, isPlan);
     const missing = await findMissingVolumes(clientOf(call, 'VolumePins'), stack.desired.services, (one) =>
       warnings.push(one),
     );
@@ -105,7 +105,12 @@ function checkRequest({ stack, text, attachments }: Partial<Record<keyof StackFi
   throw new RpcError('invalid-argument', 'Invalid stack name. Use only letters, digits, "-" and "_".');
 }
 
-function imageResolver({ pinImages }: StackFileRequest, call: StackCall, warnings: string[]): ImageResolver {
+function imageResolver(
+  { pinImages }: StackFileRequest,
+  call: StackCall,
+  warnings: string[],
+  isPlan: boolean,
+): ImageResolver {
   const warn = (message: string): undefined => void warnings.push(message);
   const remedy = 'set "pull_policy: missing" for it, or turn off "Pin images to their current digests"';
   const lookups = new RegistryLookups();
@@ -122,7 +127,7 @@ function imageResolver({ pinImages }: StackFileRequest, call: StackCall, warning
         return isQuiet ? undefined : warn(`Cannot pin ${image} to a digest: ${error.message}`);
       });
     };
-    const pinned = await pinImage(spec, current, { images, findTag, keepsDigest, remedy, warn });
+    const pinned = await pinImage(spec, current, { images, findTag, keepsDigest, isPlan, remedy, warn });
     return { ...service, spec: pinned };
   };
 }
