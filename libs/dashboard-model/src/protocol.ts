@@ -15,6 +15,7 @@ import type {
   StacksMethods,
   SubscribeLogsRequest,
   TrafficMethods,
+  UpgradesMethods,
   UsageMethods,
   UsersMethods,
   VolumeOperationsMethods,
@@ -69,6 +70,9 @@ export const FORWARDED_METHODS = {
   getRevisionChanges: 'Stacks',
   getRevisionFile: 'Stacks',
   rollBackStack: 'Stacks',
+  listImageUpdates: 'Upgrades',
+  upgradeStack: 'Upgrades',
+  getUpgrade: 'Upgrades',
   listAuditRecords: 'Audit',
   listUsers: 'Users',
   getCaller: 'Users',
@@ -163,6 +167,7 @@ export type Calls = OwnCalls &
       BackupsMethods &
       StackBackupsMethods &
       ProxyMethods &
+      UpgradesMethods &
       StacksMethods,
     keyof typeof FORWARDED_METHODS
   >;

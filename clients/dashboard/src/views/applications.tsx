@@ -14,6 +14,7 @@ import { useTick } from '../session/polling.ts';
 import { useSeries } from '../session/series.ts';
 import { call } from '../session/socket.ts';
 import { RevisionBadge } from './revisions.tsx';
+import { useOutdated } from './stack-upgrade.tsx';
 import { StackBadge } from './stacks.tsx';
 import { SLOW_LISTING_PERIOD_MS } from './volume/volumes.tsx';
 
@@ -44,6 +45,12 @@ export function Applications(): VNode {
   const releases = useLoad(() => loadReleases(stacks), stacks.join(), useTick());
   const volumesTick = useTick(SLOW_LISTING_PERIOD_MS);
   const volumes = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, volumesTick);
+  const outdated = new Set(useOutdated('', SLOW_LISTING_PERIOD_MS).map(({ service }) => service));
+  const stateOf = ({ badge, services }: Application): VNode => (
+    <>
+      {badge} {services.some(({ name }) => outdated.has(name)) && <Badge tone="idle">newer image</Badge>}
+    </>
+  );
   const spanMs = traffic.value === undefined ? 0 : measuredMs(traffic.value);
   const minutes = Math.round(spanMs / MINUTE_MS);
   const chartOf = ({ subject }: Application): VNode =>
@@ -70,7 +77,7 @@ export function Applications(): VNode {
                 <RouteLinks routing={routing} where={({ serviceId }) => services.some(({ id }) => id === serviceId)} />
               ),
             ],
-            ['State', ({ badge }) => badge],
+            ['State', stateOf],
             [minutes ? `Requests, last ${minutes} min` : 'Requests', (one) => (one.hasRoutes ? chartOf(one) : '–')],
             [
               'Last release',

@@ -3,6 +3,7 @@ import type { ServiceSummary } from '@skep/dashboard-model';
 import { STACK_LABEL } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
+import { formatTime } from '../components/format.ts';
 import { Empty, Facts, Loaded, Notice, Section, Warnings } from '../components/layout.tsx';
 import { ServiceTable } from '../components/lists.tsx';
 import { Logs } from '../components/logs.tsx';
@@ -12,6 +13,7 @@ import { countsOf } from '../session/cluster.ts';
 import { useCall, useLoad } from '../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../session/polling.ts';
 import { Origin, RevisionFacts, useRevisions } from './revisions.tsx';
+import { useOutdated } from './stack-upgrade.tsx';
 import { ClusterVolumes, LocalVolumes, SLOW_LISTING_PERIOD_MS, volumesOfStack } from './volume/volumes.tsx';
 
 interface Props {
@@ -23,6 +25,14 @@ interface Props {
 export function StackHome({ name, services }: Props): VNode {
   const routing = useRouting();
   const revisions = useRevisions(name);
+  const outdated = useOutdated(name).map(({ service, tag, sinceAtMs = 0, note }) => (
+    <p key={service}>
+      {service}{' '}
+      <span class="muted">
+        {tag}, since {formatTime(sinceAtMs)}. {note}
+      </span>
+    </p>
+  ));
   const isOwn = ({ stack }: { readonly stack: string }): boolean => stack === name;
   const current = revisions.value && <CurrentRevision revisions={revisions.value.revisions} />;
   // A revision that only records what a deploy found has changed nothing at its time.
@@ -37,6 +47,7 @@ export function StackHome({ name, services }: Props): VNode {
         facts={[
           ['URLs', <RouteLinks key="urls" routing={routing} where={isOwn} />],
           ['Current revision', current ?? <span class="muted">{revisions.error ?? '…'}</span>],
+          ...(outdated.length > 0 ? [['Newer images', outdated] as const] : []),
         ]}
       />
       {routing.value?.routes.some(isOwn) && (

@@ -10,6 +10,7 @@ import { cluster, countsOf, hasRole, problemsAbout } from '../session/cluster.ts
 import { Revisions } from './revisions.tsx';
 import { StackBackups } from './stack-backups/stack-backups.tsx';
 import { StackHome } from './stack-home.tsx';
+import { UpgradeAction, UpgradeStatus } from './stack-upgrade.tsx';
 
 export function Stacks(): VNode {
   const routing = useRouting();
@@ -46,19 +47,23 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   const services = [...cluster().services.values()].filter(({ stack }) => stack === name);
   if (services.length === 0) return <NotFound what="stack" />;
   const path = `/stacks/${encodeURIComponent(name)}`;
-  const edit = (
-    <Link href={`/deploy?stack=${encodeURIComponent(name)}`} class="button primary">
-      Edit
-    </Link>
+  const actions = (
+    <>
+      <UpgradeAction stack={name} />
+      <Link href={`/deploy?stack=${encodeURIComponent(name)}`} class="button primary">
+        Edit
+      </Link>
+    </>
   );
   return (
     <Page
       title={name}
       parent={['/stacks', 'Stacks']}
       status={<StackBadge services={services} />}
-      actions={hasRole('operator') && edit}
+      actions={hasRole('operator') && actions}
     >
       <Problems problems={problemsAbout('stack', name)} />
+      {hasRole('operator') && <UpgradeStatus stack={name} services={services} />}
       <Tabs
         tabs={[
           [path, 'Home'],

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { eventually, needsPrograms } from '@skep/testing';
+import { eventually, mustRunCommand, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+import { BROKEN_IMAGE, clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { browserForFile, DESKTOP, PHONE, rawCall } from './dashboard-browser.ts';
+import { startRegistries } from '../image-registry.ts';
 import { expectIntact } from '../losses.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
 
@@ -26,7 +27,7 @@ configs: { motd: { file: ./motd } }
 `;
 
 describe("the dashboard's views, through its route", () => {
-  const fixture = clusterForFile('dashboard-views', { managers: 1, workers: 2 });
+  const fixture = clusterForFile('dashboard-views', { managers: 1, workers: 2, brokenImage: true });
   const directory = mkdtempSync(`${tmpdir()}/skep-dashboard-views-`);
   afterAll(() => rmSync(directory, { recursive: true }));
   let page;
@@ -317,6 +318,11 @@ describe("the dashboard's views, through its route", () => {
       listUsers: {},
       getRevisionFile: { stack: 'shop', number: 1 },
       rollBackStack: { stack: 'shop', toNumber: 2 },
+      getUpgrade: { stack: 'shop' },
+      upgradeStack: {
+        ...{ stack: 'shop', services: [], plannedImages: [] },
+        ...{ withoutBackup: false, restoreOnFailure: false, validateOnly: true },
+      },
       backUpStack: { stack: 'shop', allowEmpty: false, deployToken: '' },
       verifyStack: { stack: 'shop', backup: '' },
       restoreStack: {
@@ -357,6 +363,76 @@ describe("the dashboard's views, through its route", () => {
     await page.getByRole('figure', { name: 'Errors' }).locator('canvas').waitFor();
     await see(`GET ${path}`, page.getByRole('region', { name: 'Failed requests' }));
     await look('stack-traffic');
+  });
+
+  it('marks a newer image, installs only what the plan showed, and shows a failure once', async () => {
+    const image = `${(await startRegistries(fixture.cluster.client)).open}/blog:1`;
+    const docker = (...args) =>
+      mustRunCommand(['docker', '-H', `unix://${fixture.cluster.node('w1').host.dockerSocket}`, ...args]);
+    const publish = (source) => docker('tag', source, image).then(() => docker('push', image));
+    const imageOfWeb = async () =>
+      JSON.parse(await root('service', 'inspect', 'blog_web'))[0].spec.task.container.image;
+    const web = {
+      ...{ image, pull_policy: 'missing', stop_grace_period: '0s' },
+      deploy: { update_config: { monitor: '2s' }, rollback_config: { monitor: '1s' } },
+    };
+    const dialog = page.getByRole('dialog');
+    const status = page.getByRole('region', { name: 'Latest upgrade' });
+    await publish('skep/web:1');
+    // The lab resolves tags only if an argument names its registry, as this message does.
+    await root('stack', 'deploy', '-m', image, '-c', write('blog.yml', JSON.stringify({ services: { web } })), 'blog');
+    await visit('/stacks/blog');
+    await button('Upgrade').click();
+    await see('no newer image', dialog);
+    await publish('skep/web:2');
+    await button('Upgrade', dialog).click();
+    await see('Nothing was changed', dialog);
+    await confirm('Cancel');
+    await link('Edit').click();
+    await reveal();
+    await button('Show plan').click();
+    await see(`The tag ${image} has a newer image`);
+
+    await root('image', 'outdated', '--refresh');
+    await link('Overview').click();
+    await see('newer image', row('blog'));
+    expect(await row('shop.test').innerText()).not.toContain('newer image');
+    await look('overview-outdated');
+    await link('blog').click();
+    await see(`blog_web ${image}, since`);
+    await look('stack-outdated');
+    await button('Upgrade').click();
+    await dialog.getByLabel('No backup').check();
+    await dialog.getByLabel('Restore on failure').check();
+    expect(await dialog.getByLabel('No backup').isChecked()).toBe(false);
+    await see(`blog_web: ${image}`, dialog);
+    const planned = await dialog.locator('ins').innerText();
+    await look('stack-upgrade');
+    await publish('skep/web:1');
+    await button('Upgrade', dialog).click();
+    await see('have changed since that plan', dialog);
+    await see('no newer image', dialog);
+    await publish('skep/web:2');
+    await dialog.getByLabel('No backup').check();
+    await see(planned, dialog);
+    await confirm('Upgrade');
+    await see(/fetching|releasing/, status);
+    await snapshot('stack-upgrading');
+    await see('Revision 2 has newer images for blog_web', status);
+    expect(await imageOfWeb()).toContain(`@sha256:${planned}`);
+    await page.getByText('Newer images', { exact: true }).waitFor({ state: 'detached' });
+    await look('stack-upgraded');
+
+    await publish(BROKEN_IMAGE);
+    await button('Upgrade').click();
+    await see('No backup is taken', dialog);
+    await confirm('Upgrade');
+    await see('The upgrade of blog failed');
+    await see(/^rolled back$/, status);
+    await see('/bin/none', status);
+    expect(await page.getByText('the former images run again').count()).toBe(1);
+    await see('The newer image was rolled back');
+    await look('stack-upgrade-failed');
   });
 
   it('says beside a URL that the proxy is disabled', async () => {
