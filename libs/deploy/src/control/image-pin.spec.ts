@@ -60,6 +60,12 @@ it.each([
   });
 });
 
+it('says in a plan that a kept image is outdated, unless it is the same for all nodes', async () => {
+  const plan = { keepsDigest: true, isPlan: true };
+  expect(await deploy(plan)).toMatchObject({ image: `db:17@${OLD}`, warnings: [expect.stringContaining('newer')] });
+  expect(await deploy({ ...plan, answer: { isSame: true } })).toMatchObject({ warnings: [] });
+});
+
 it.each(['db:18', `db:17@${NEW}`])('takes %s from the file, whatever the pull policy', async (image) => {
   const pinned = await deploy({ image, keepsDigest: true, answer: { isSame: true } });
   expect(pinned).toMatchObject({ image: expect.stringContaining(NEW), warnings: [] });

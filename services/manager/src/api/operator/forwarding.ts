@@ -104,7 +104,7 @@ export class LeaderRouter {
   private async forward(method: NamedMethod, request: unknown, context: CallContext): Promise<unknown> {
     await this.options.connectToLeader?.(context.signal);
     const call = this.callOf(method);
-    const deadlineMs = this.access.deadlineMs(context);
+    const deadlineMs = method.forwardDeadlineMs ?? this.access.deadlineMs(context);
     try {
       return await call(request, { deadlineMs, signal: context.signal, forward: context });
     } catch (error) {

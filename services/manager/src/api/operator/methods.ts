@@ -86,6 +86,8 @@ export interface OperatorMethod<Request = never, Response = unknown> {
   readonly specsOf?: (request: Request) => readonly ServiceSpec[];
   /** The scarce resource that a call holds, of which admins keep a share. */
   readonly quota?: Quota;
+  /** How long a manager waits for the leader's answer, if that can take longer than a request's usual limit. */
+  readonly forwardDeadlineMs?: number;
 }
 
 type RowOf<Method> =
@@ -109,6 +111,8 @@ const CHANGE = { ...CREATE, scope: namedObject } as const;
 const CHANGE_STACK = { ...CREATE, object: 'revision', scope: namedStack } as const;
 /** What the engines have is not in the store, so these handlers apply the caller's rights themselves. */
 const CHANGE_VOLUME = { ...CREATE, object: 'pin', scope: inHandler } as const;
+/** A registry that does not answer takes 10 s for each tag. */
+const ASK_REGISTRIES = { quota: 'node-requests', forwardDeadlineMs: 10 * 60_000 } as const;
 
 /** One row per method. A method of the contract without a complete row does not compile. */
 export const OPERATOR_METHODS: MethodTable = {
@@ -249,8 +253,8 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Upgrades: {
     listImageUpdates: { ...VIEW, object: 'service', scope: inHandler, filter: messages },
-    checkImageUpdates: { ...CREATE, ...LEADER_READ, object: 'service', scope: inHandler, quota: 'node-requests' },
-    upgradeStack: { ...CHANGE_STACK, object: 'upgrade' },
+    checkImageUpdates: { ...CREATE, ...LEADER_READ, ...ASK_REGISTRIES, object: 'service', scope: inHandler },
+    upgradeStack: { ...CHANGE_STACK, ...ASK_REGISTRIES, object: 'upgrade' },
     getUpgrade: { ...CHANGE_STACK, ...READ, object: 'upgrade' },
   },
   Proxy: {

@@ -1,8 +1,10 @@
 import { UPGRADE_LABELS } from '@skep/objects';
+import { aNode } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, OPEN_GUARD } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { digestOf, UpgradeWorld } from '../../../testing/upgrade-world.ts';
+import { adoptBackup, SKIPPED_INDEXES } from '../../cluster/recovery/lone-cluster.ts';
 import { upgradeProblems } from '../../monitoring/problems/upgrade-problems.ts';
 import { UpgradeSchedules } from './upgrade-schedules.ts';
 
@@ -134,6 +136,13 @@ describe('an upgrade', () => {
     };
     expect(await world.upgrade()).toMatchObject({ outcome: 'succeeded' });
     expect(answers).toMatchObject([{ busyWith: { number: 2, state: 'applying' } }, 'aborted']);
+  });
+
+  it("does not go on in a cluster that is restored from a backup of the managers' state", async () => {
+    const world = await aWorld(PLAIN, { 'app:1': '2' });
+    await world.begin();
+    adoptBackup(world.store.view, { node: aNode({ id: 'new' }), index: SKIPPED_INDEXES, atMs: 1, savedAtMs: 1 });
+    expect(world.latest).toBeUndefined();
   });
 
   it("needs the caller's right to change each service", async () => {

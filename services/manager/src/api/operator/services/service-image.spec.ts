@@ -1,4 +1,4 @@
-import { EMPTY_META, emptyServiceSpec, withImageId } from '@skep/objects';
+import { EMPTY_META, emptyServiceSpec, STACK_LABEL, withImageId } from '@skep/objects';
 import { aCluster, aService, aTask } from '@skep/objects/testing';
 import { withImageRecord, withRollback, withSpec } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
@@ -100,6 +100,21 @@ describe('an image that was rolled back', () => {
   it('is deployed if the file names its tag', () => {
     const service = rolledBack(specOf(undefined, 'web:1'), specOf(undefined, 'web:2'));
     expect(imageAfter(specOf('', 'web:2'), service)).toMatchObject({ image: 'web:2', warnings: 0 });
+  });
+
+  it.each([
+    ['its stack', 'shop', [`app:latest@${NEW}`]],
+    ['another stack', 'blog', undefined],
+  ])('counts as run or not after a migration of %s has run it', (_, stack, held) => {
+    const inStack = (spec, name) => ({ ...spec, annotations: { name: 'web', labels: { [STACK_LABEL]: name } } });
+    const [good, bad] = [OLD, NEW].map((id) => inStack(specOf(id), 'shop'));
+    const before = withSpec(serviceOf(good), bad, { now: 1 });
+    const view = {
+      list: () => [before, { ...serviceOf(inStack(bad, stack)), id: 'migrate' }],
+      tasksOfService: (id) => (id === 'migrate' ? [{ spec: bad.task, status: { state: 'failed' } }] : []),
+    };
+    const after = withRollback(before, { version: 1, spec: good }, { now: 2, message: '' });
+    expect(withImageRecord(view, before, after).rolledBackImages?.items).toEqual(held);
   });
 
   it('is remembered for longer than the history', () => {

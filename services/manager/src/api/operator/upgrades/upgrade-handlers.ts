@@ -88,11 +88,10 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       const { view } = store;
       const choice = chooseUpgrades(view, request, isScheduled);
       context.review?.note(`${choice.changes.length} services${validateOnly ? ', only planned' : ''}`);
-      refuseUnplanned(request, choice.changes);
-      if (choice.changes.length === 0) {
-        if (choice.unanswered.length === 0) return { warnings: choice.warnings };
+      if (choice.changes.length === 0 && choice.unanswered.length > 0)
         throw refused([`It is unknown whether stack "${stack}" has newer images.`, ...choice.unanswered].join('\n'));
-      }
+      refuseUnplanned(request, choice.changes);
+      if (choice.changes.length === 0) return { warnings: choice.warnings };
       const { warnings, ...safeguards } = planSafeguards(view, request, guard.principalOf(context));
       const changes = await withPlatforms(choice.changes, context);
       const hasErrors = (await dependencies.routeChecks?.()?.haveErrors(stayingServices(view, stack))) === true;
