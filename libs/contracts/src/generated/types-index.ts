@@ -921,6 +921,8 @@ export type {
   VolumeTopology,
 } from './types.ts';
 export type {
+  CheckImageUpdatesRequest,
+  CheckImageUpdatesResponse,
   GetUpgradeRequest,
   GetUpgradeResponse,
   ImageChange,

@@ -9,7 +9,7 @@ export interface UpgradesMethods {
   /** From what the registries last answered. Callers: viewers. */
   readonly listImageUpdates: Rpc<'one-one', ListImageUpdatesRequest, ListImageUpdatesResponse>;
   /** Asks the registries first, except those that have asked for a pause. Callers: operators. */
-  readonly checkImageUpdates: Rpc<'one-one', ListImageUpdatesRequest, ListImageUpdatesResponse>;
+  readonly checkImageUpdates: Rpc<'one-one', CheckImageUpdatesRequest, CheckImageUpdatesResponse>;
   /**
    * Asks the registries, and starts to install the stack's newer images. The leader carries that out. ABORTED while
    * the stack has another upgrade or release. FAILED_PRECONDITION if it is not healthy, if it cannot be backed up, or if
@@ -29,6 +29,17 @@ export interface ListImageUpdatesResponse {
   /** The services whose image is outdated, or not known to be current, ordered by name. */
   readonly updates: readonly ImageUpdate[];
   /** The other services that follow a registry's tag. */
+  readonly currentCount: number;
+}
+
+/** As ListImageUpdatesRequest. */
+export interface CheckImageUpdatesRequest {
+  readonly stack: string;
+}
+
+/** As ListImageUpdatesResponse. */
+export interface CheckImageUpdatesResponse {
+  readonly updates: readonly ImageUpdate[];
   readonly currentCount: number;
 }
 
