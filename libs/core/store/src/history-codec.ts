@@ -117,7 +117,7 @@ export class HistoryReader {
     const key = `${kind}/${id}`;
     const isFirst = !this.told.has(key);
     const read = (object: WrittenObject | undefined): AnyObject | undefined =>
-      object !== undefined && isFirst ? this.specs.fromWritten(kind, object) : (object as AnyObject | undefined);
+      object !== undefined && isFirst ? this.specs.fromWritten(kind, object) : object;
     const [before, after] = [read(written.before), read(written.after)];
     const previous = this.told.get(key) ?? before;
     const patched = previous === undefined || changes === undefined ? undefined : applyChanges(previous, changes);

@@ -30,7 +30,7 @@ export class SpecReferences {
 
   /** Throws StoreFormatError if the task refers to a spec that has not been read. */
   fromWritten(kind: ObjectKind, object: WrittenObject): AnyObject {
-    if (kind !== 'task') return object as AnyObject;
+    if (kind !== 'task') return object;
     const task = object as Task | TaskWithoutSpec;
     const key = specVersionKey(task);
     if (task.spec !== null) {
