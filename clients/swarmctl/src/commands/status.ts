@@ -50,13 +50,13 @@ export function addStatus(program: Command, terminal: Terminal): void {
         listServices(control),
       ]),
     );
-    const { problems, activities, maintenances, unscheduledVolumeCount = 0, outdatedServiceCount = 0 } = listed;
+    const { problems, activities, maintenances, unscheduledVolumeCount = 0 } = listed;
     const summary = summarise(
       managers,
       nodes,
       services.map(({ status }) => status),
       unscheduledVolumeCount,
-      outdatedServiceCount,
+      { outdatedServices: listed.outdatedServiceCount ?? 0, uncheckedServices: listed.uncheckedServiceCount ?? 0 },
     );
     const inProgress = activities?.items ?? [];
     const maintenance = maintenances?.items ?? [];
@@ -118,7 +118,7 @@ export interface Summary {
   readonly services: { readonly total: number };
   readonly tasks: { readonly running: number; readonly desired: number };
   readonly volumes: { readonly withoutBackupSchedule: number };
-  readonly images: { readonly outdatedServices: number };
+  readonly images: { readonly outdatedServices: number; readonly uncheckedServices: number };
   /** The host names by Skep's version. The version is empty for workers that do not report it. */
   readonly versions: readonly { readonly version: string; readonly nodes: readonly string[] }[];
   /** Host names. */
@@ -130,7 +130,7 @@ export function summarise(
   nodes: readonly Node[],
   statuses: readonly ServiceStatus[],
   withoutBackupSchedule: number,
-  outdatedServices = 0,
+  images: Summary['images'] = { outdatedServices: 0, uncheckedServices: 0 },
 ): Summary {
   const leaderId = members.find(({ raftId }) => raftId === leaderRaftId)?.nodeId;
   const leader = nodes.find(({ id }) => id === leaderId);
@@ -156,7 +156,7 @@ export function summarise(
     versions: [...byVersion]
       .map(([version, some]) => ({ version, nodes: namesOf(some) }))
       .sort((a, b) => compareText(a.version, b.version)),
-    images: { outdatedServices },
+    images,
     rebootRequired: namesOf(nodes.filter(({ description }) => description?.rebootRequired === true)),
   };
 }
@@ -167,7 +167,7 @@ export function describeSummary({
   services,
   tasks,
   volumes,
-  images: { outdatedServices },
+  images: { outdatedServices, uncheckedServices },
   versions,
   rebootRequired,
 }: Summary): string {
@@ -176,6 +176,10 @@ export function describeSummary({
   );
   const toReboot = nameSome(rebootRequired, NODES_NAMED_MAX);
   const reboot = `required on ${toReboot}; run "swarmctl cluster reboot --if-required"`;
+  const images = [
+    ...(outdatedServices > 0 ? [`${outdatedServices} outdated`] : []),
+    ...(uncheckedServices > 0 ? [`${uncheckedServices} could not be checked`] : []),
+  ];
   const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   const risk = managers.total === 2 ? '; changes stop if either fails, so add a third' : '';
@@ -184,7 +188,7 @@ export function describeSummary({
     ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
     ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
     ['Volumes', count === 0 ? undefined : `${count} without a backup schedule; see "swarmctl volume ls"`],
-    ['Images', outdatedServices === 0 ? undefined : `${outdatedServices} outdated; see "swarmctl image outdated"`],
+    ['Images', images.length === 0 ? undefined : `${images.join(', ')}; see "swarmctl image outdated"`],
     ['Versions', places.length > 1 ? places.join('; ') : undefined],
     ['Reboot', rebootRequired.length > 0 ? reboot : undefined],
   ]);

@@ -34,6 +34,9 @@ export function awaitUpgrade(
     if (upgrade.phase !== shown && !isQuiet) printLine(terminal.err, `${stack}: ${PHASES[upgrade.phase]}`);
     shown = upgrade.phase;
     return undefined;
+  }).catch((error: unknown) => {
+    if (!(error instanceof NotConverged) || error.verdict !== 'progressing') throw error;
+    throw new NotConverged(`${error.message} The upgrade goes on; follow it with "swarmctl status".`, error.verdict);
   });
 }
 

@@ -23,6 +23,8 @@ export interface ListProblemsResponse {
   readonly maintenances?: MaintenanceSummaries;
   /** How many of the caller's services have a newer image under their tag. Unset for none. */
   readonly outdatedServiceCount?: number;
+  /** For how many others the registry's check has failed. Unset for none. */
+  readonly uncheckedServiceCount?: number;
 }
 
 export interface MaintenanceSummaries {

@@ -31,7 +31,8 @@ import { type SessionDependencies, sessionHandlers } from './sessions/session-ha
 import { stackHandlers } from './stacks/stack-handlers.ts';
 import type { SuccessorDependencies } from '../../orchestration/revisions/successor-images.ts';
 import { upgradeHandlers } from './upgrades/upgrade-handlers.ts';
-import { outdatedFollowersOf } from '../../engines/images/followed-tags.ts';
+import { runningUpgradeOf } from '../../state/stack-upgrades.ts';
+import { outdatedFollowersOf, uncheckedFollowersOf } from '../../engines/images/followed-tags.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
@@ -102,13 +103,17 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         const unscheduledVolumeCount = countUnscheduledVolumes(store.view, principal);
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
-        const maintenances = listMaintenances(store.view).filter(({ stack }) => isInScope(principal, stack));
-        const outdated = outdatedFollowersOf(store.view).filter(({ stack }) =>
-          isInScope(principal, stack || undefined),
+        const isVisible = ({ stack }: { readonly stack: string }): boolean => isInScope(principal, stack || undefined);
+        // An upgrade ends its own maintenance, and its activity mentions that.
+        const maintenances = listMaintenances(store.view).filter(
+          (one) => isVisible(one) && runningUpgradeOf(store.view, one.stack)?.ownsMaintenance !== true,
         );
+        const outdated = outdatedFollowersOf(store.view).filter(isVisible);
+        const unchecked = uncheckedFollowersOf(store.view).filter(isVisible);
         return {
           problems,
           ...(outdated.length > 0 && { outdatedServiceCount: outdated.length }),
+          ...(unchecked.length > 0 && { uncheckedServiceCount: unchecked.length }),
           ...(items.length > 0 && { activities: { items } }),
           ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
           ...(maintenances.length > 0 && { maintenances: { items: maintenances } }),

@@ -31,6 +31,7 @@ export type Freshness =
   | { readonly kind: 'unknown'; readonly reason: string };
 
 const WITHOUT_DIGEST = 'It was deployed without a digest. Deploy it again, and let the tag be resolved.';
+const NOT_ROLLED_OUT = 'Its update has not completed, so some tasks still run an older image.';
 
 /** Caches for `isPinnedByFile`, keyed by a revision, and by the store's list of them. */
 const DIGESTS_IN_FILE = new WeakMap<StackRevision, ReadonlySet<string> | undefined>();
@@ -95,11 +96,25 @@ export function toImageUpdates(view: StoreView, followers: readonly Follower[]):
   return followers.flatMap((follower): ImageUpdate | readonly [] => {
     const { stack, service, tag } = follower;
     const [found, about] = [freshnessOf(view, follower), { stack, service: service.spec.annotations.name, tag }];
-    if (found.kind === 'current') return [];
+    if (found.kind === 'current') return runsOtherImage(view, service) ? { ...about, note: NOT_ROLLED_OUT } : [];
     if (found.kind === 'unknown') return { ...about, note: found.reason };
     const note = whyHeld(follower, found.image, (stack && byStack.get(stack)) || [follower]) ?? '';
     return { ...about, sinceAtMs: found.sinceAtMs, note };
   });
+}
+
+function runsOtherImage(view: StoreView, { id, spec }: Service): boolean {
+  return view
+    .tasksOfService(id)
+    .some((task) => task.status.state === 'running' && task.spec.container.image !== spec.task.container.image);
+}
+
+/** Those whose tag could not be checked, and that are not already known to be outdated. */
+export function uncheckedFollowersOf(view: StoreView): readonly Follower[] {
+  if (view.list('tag').every(({ error }) => error === '')) return [];
+  return followersOf(view).filter(
+    (one) => view.get('tag', one.tag)?.error && freshnessOf(view, one).kind === 'unknown',
+  );
 }
 
 export function outdatedFollowersOf(view: StoreView): readonly Follower[] {

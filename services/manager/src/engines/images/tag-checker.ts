@@ -114,7 +114,7 @@ async function examine(
     }
     return found;
   }
-  return { ...before, error: `Its registry has not answered: ${problem ?? 'no service follows the tag'}.` };
+  return { ...before, error: `The registry check has failed: ${problem ?? 'no service follows the tag'}.` };
 }
 
 function findPause(view: StoreView, tag: string, nowMs: number): number | undefined {

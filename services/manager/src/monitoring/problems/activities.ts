@@ -19,9 +19,11 @@ export function computeActivities(view: StoreView, problems: readonly Problem[],
     return watch ? [{ ...about, title: `The ${cause} of ${stack}`, reason: `revision ${number} is ${state}` }] : [];
   });
   const upgrades = view.list('upgrade').flatMap(({ id: stack }): Activity[] => {
-    const { phase, startedAtMs: sinceAtMs = 0 } = runningUpgradeOf(view, stack) ?? {};
-    const title = `The upgrade of ${stack}`;
-    return phase === undefined ? [] : [{ subject: 'stack', subjectId: stack, stack, title, reason: phase, sinceAtMs }];
+    const upgrade = runningUpgradeOf(view, stack);
+    if (upgrade === undefined) return [];
+    const { phase, ownsMaintenance, startedAtMs: sinceAtMs } = upgrade;
+    const reason = ownsMaintenance ? `${phase}; its routes show the maintenance page until it ends` : phase;
+    return [{ subject: 'stack', subjectId: stack, stack, title: `The upgrade of ${stack}`, reason, sinceAtMs }];
   });
   const operations = view.list('pin').flatMap(({ id, stack = '', operation }): Activity[] => {
     if (operation === undefined) return [];

@@ -19,8 +19,8 @@ export interface UpgradeChoice {
   readonly changes: readonly ImageChange[];
   /** About the services that stay as they are although they may have a newer image. */
   readonly warnings: readonly string[];
-  /** Those of them that are about a registry which has not answered. */
-  readonly unanswered: readonly string[];
+  /** Why the check of a tag has failed, if one has. */
+  readonly unanswered: string | undefined;
 }
 
 type Request = Pick<UpgradeStackRequest, 'stack' | 'services'>;
@@ -57,7 +57,8 @@ export function findCandidates(
 /** Call it when the candidates' tags have just been checked. */
 export function chooseUpgrades(view: StoreView, request: Request, isScheduled: boolean): UpgradeChoice {
   const { candidates, named } = findCandidates(view, request, isScheduled);
-  const [changes, warnings, unanswered]: [ImageChange[], string[], string[]] = [[], [], []];
+  const [changes, warnings]: [ImageChange[], string[]] = [[], []];
+  let unanswered: string | undefined;
   for (const follower of candidates) {
     const { service, tag, digest } = follower;
     const found = freshnessOf(view, follower);
@@ -68,7 +69,7 @@ export function chooseUpgrades(view: StoreView, request: Request, isScheduled: b
       found.kind === 'outdated' && !named.includes(follower) ? whyHeld(follower, found.image, fellows) : undefined;
     const reason = error || (found.kind === 'unknown' ? found.reason : held);
     const warning = `service ${nameOf(service)}: ${tag} stays as it is. ${reason}`;
-    if (error) unanswered.push(warning);
+    if (error) unanswered ??= error;
     if (reason === undefined && found.kind === 'outdated') {
       changes.push({ service: nameOf(service), before: `${tag}@${digest}`, after: found.image, platforms: [] });
     } else if (reason !== undefined) {

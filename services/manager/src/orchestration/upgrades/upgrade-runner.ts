@@ -42,10 +42,10 @@ const NAMED_MAX = 5;
 
 export interface UpgradeDependencies extends Pick<LoopDependencies, 'store' | 'clock' | 'logger'> {
   readonly timeline?: Timeline;
-  readonly routeChecks: Pick<RouteChecks, 'haveErrors'>;
+  readonly routeChecks: Pick<RouteChecks, 'haveErrors' | 'probeBefore'>;
   readonly api: Pick<RpcHandlers<ControlMethods>, 'updateService'> &
     Pick<RpcHandlers<StacksMethods>, 'getMaintenance'> &
-    Pick<RpcHandlers<StackBackupsMethods>, 'backUpStack' | 'restoreStack'>;
+    Pick<RpcHandlers<StackBackupsMethods>, 'backUpStack' | 'listStackBackups' | 'restoreStack'>;
   /** Brings the spec's image to a node that can run it, or says why that fails. */
   readonly fetchImage: (spec: ServiceSpec, signal: AbortSignal) => Promise<string | undefined>;
 }
@@ -101,7 +101,7 @@ export class UpgradeRunner {
   }
 
   private async fetch(): Promise<void> {
-    const { routeChecks, fetchImage } = this.parts;
+    const { routeChecks, fetchImage, api } = this.parts;
     for (const change of this.upgrade.changes) {
       const service = this.serviceOf(change, change.before);
       if (service === undefined) return this.giveUp(changedMeanwhile(change));
@@ -113,8 +113,16 @@ export class UpgradeRunner {
     const isFree = (): boolean => !isChanging(this.draft()) && !(this.upgrade.takesBackup && this.hasBusyVolume());
     if (!(await this.waitUntil(isFree, TURN_WAIT_MS_MAX)))
       return this.giveUp("It waited an hour for a release, or for an operation on the stack's volumes.");
+    try {
+      // Otherwise visitors would see the maintenance page for as long as the backup waits for its repository.
+      if (this.upgrade.restoresOnFailure) await api.listStackBackups({ stack: this.stack }, ownCall(this.signal));
+    } catch (error) {
+      if (!(error instanceof RpcError) || this.signal.aborted) throw error;
+      return this.giveUp('The backup repository cannot be read.', error.message);
+    }
     const hasErrors = await routeChecks.haveErrors(this.draft().services);
     await this.commit((history) => (isChanging(history) ? undefined : this.begin(history, hasErrors)));
+    if (this.upgrade.revision !== undefined) await routeChecks.probeBefore(this.stack);
   }
 
   private begin(history: RevisionHistory, hasErrors: boolean): Step {
@@ -201,8 +209,8 @@ export class UpgradeRunner {
 
   /** Decides what follows the verdict. */
   private conclude(history: RevisionHistory): Step {
-    const { stack, revision, upgrade } = this;
-    const { backupId, restoresOnFailure, changes } = upgrade;
+    const { revision, upgrade } = this;
+    const { restoresOnFailure, changes } = upgrade;
     const end = (ending: Ending): Step => this.ending(history, { error: revision?.error, ...ending });
     if (revision?.state === 'succeeded') {
       const names = nameSome(
@@ -216,21 +224,29 @@ export class UpgradeRunner {
       });
     }
     const isOvertaken = history.revisions.some((one) => one.number > (revision?.number ?? 0) && one.cause !== 'found');
-    if (revision?.state !== 'failed' || isOvertaken) return end({ outcome: 'stopped', summary: INTERRUPTED });
+    if (revision === undefined || isOvertaken || history.isRemoved)
+      return end({ outcome: 'stopped', summary: INTERRUPTED });
+    // A restore would bring back a service that somebody has just removed.
+    if (revision.state !== 'failed') return end(this.awaitingUser(INTERRUPTED));
     if (restoresOnFailure) return { phase: 'restoring', error: revision.error };
     const writers = changes.filter((change) => this.mayHaveChangedData(change)).map(({ service }) => service);
     if (writers.length === 0) {
       rollBackFailed(history, revision.error, upgrade.timeoutMs);
       return { phase: 'rolling-back', error: revision.error };
     }
+    const cause = `the new image of ${nameSome(writers, NAMED_MAX)} may have changed the data`;
+    return end(this.awaitingUser(`Revision ${revision.number} has failed. It is not rolled back, because ${cause}.`));
+  }
+
+  /** The routes stay closed, because a restore would lose what visitors write until then. */
+  private awaitingUser(problem: string): Ending {
+    const { stack, upgrade } = this;
     const remedy =
-      backupId === undefined
-        ? `It took no backup. If the old version can read that data, run "swarmctl stack rollback ${stack}".`
+      upgrade.backupId === undefined
+        ? `It took no backup. If the old version can read the data, run "swarmctl stack rollback ${stack}".`
         : `To return to the data from before, run "swarmctl stack rollback --with-data ${stack}".`;
-    const summary =
-      `Revision ${revision.number} has failed. It is not rolled back, because the new image of ` +
-      `${nameSome(writers, NAMED_MAX)} may have changed the data. ${remedy}`;
-    return end({ outcome: 'stopped', summary });
+    const page = upgrade.ownsMaintenance ? ` Then end its maintenance: "swarmctl stack maintenance off ${stack}".` : '';
+    return { outcome: 'stopped', summary: `${problem} ${remedy}${page}`, staysClosed: true };
   }
 
   /** A task counts once it has a node, because it can then start at any moment. */
@@ -285,7 +301,7 @@ export class UpgradeRunner {
     const summary = `Revision ${revision} has failed. The former images are back, with the data of backup ${backup}.`;
     await this.end(
       ended.unhealthy === undefined
-        ? { outcome: 'restored', summary }
+        ? { outcome: 'restored', summary: `${summary} The replaced data is kept; see "swarmctl volume ls".` }
         : {
             outcome: 'stopped',
             summary: `${summary} They are not healthy. ${this.seeHistory()}`,
@@ -296,17 +312,13 @@ export class UpgradeRunner {
 
   /** `detail` may quote a program's output. */
   private giveUp(problem: string, detail?: string): Promise<void> {
-    const { stack, upgrade } = this;
+    const { upgrade } = this;
     return this.commit((history) => {
       if (upgrade.phase === 'restoring') {
-        // What visitors wrote now would be lost in the restore that is still due.
-        const page = upgrade.ownsMaintenance
-          ? ` Then end its maintenance: "swarmctl stack maintenance off ${stack}".`
-          : '';
-        const summary =
-          `Revision ${upgrade.revision} has failed, and so has the restore of its backup. ` +
-          `Run "swarmctl stack rollback --with-data ${stack}".${page}`;
-        return this.ending(history, { outcome: 'stopped', summary, error: detail ?? problem, staysClosed: true });
+        const ending = this.awaitingUser(
+          `Revision ${upgrade.revision} has failed, and so has the restore of its backup.`,
+        );
+        return this.ending(history, { ...ending, error: detail ?? problem });
       }
       const isOwn = history.newest?.watch?.token === upgrade.id;
       if (isOwn && upgrade.changes.some((change) => this.serviceOf(change, change.after))) {
@@ -399,7 +411,7 @@ export class UpgradeRunner {
   }
 }
 
-const INTERRUPTED = 'Somebody changed, rolled back or removed the stack before the upgrade had ended.';
+const INTERRUPTED = 'Somebody rolled back or removed services before the upgrade had ended.';
 
 function changedMeanwhile({ service }: ImageChange): string {
   return `The service ${service} was changed or removed meanwhile. Upgrade the stack again.`;

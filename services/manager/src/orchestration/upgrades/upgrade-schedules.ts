@@ -5,6 +5,7 @@ import { ownCall, type Random, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ChangeEvent, isUpgraded, type StoreView, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import { runningUpgradeOf, writeUpgrades } from '../../state/stack-upgrades.ts';
 import { mayPass } from '../revisions/revision-controller.ts';
 import { shortened } from '../revisions/revision-history.ts';
@@ -68,7 +69,10 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
       }
     }
     await proposeUntilApplied(this.dependencies, signal, () => {
-      const isFailure = problem !== undefined && runningUpgradeOf(store.view, stack) === undefined;
+      const last = store.view.get('upgrade', stack)?.latest;
+      // One that has stopped says how to get the stack working again, which a refusal must not hide.
+      const hasStopped = last?.outcome === 'stopped' && last.revision === revisionsOf(store.view, stack)[0]?.number;
+      const isFailure = problem !== undefined && !hasStopped && runningUpgradeOf(store.view, stack) === undefined;
       const latest = isFailure && { latest: refusedUpgrade(random.objectId(), problem ?? '', nowMs) };
       return writeUpgrades(store.view, stack, { schedule: step.status, ...latest });
     });

@@ -1,5 +1,6 @@
 import { UPGRADE_LABELS } from '@skep/objects';
 import { aNode } from '@skep/objects/testing';
+import { RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { aCall, OPEN_GUARD } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
@@ -65,6 +66,7 @@ describe('an upgrade', () => {
     expect([outcome, summary]).toEqual(['stopped', expect.stringContaining(`new image of ${writer} may have`)]);
     expect(Object.values(world.builds())).not.toContain('1');
     expect(problemsOf(world, DAYS_MS)).toMatchObject([{ severity: 'error' }]);
+    await expect(world.begin({ withoutBackup: true })).rejects.toThrow('Only a stack that works is upgraded');
     Object.assign(world.registry, { 'app:1': '3', 'pg:17': '3' });
     await expect(world.begin({ withoutBackup: true })).rejects.toThrow('Only a stack that works is upgraded');
   });
@@ -124,7 +126,39 @@ describe('an upgrade', () => {
     expect(world.revisions.map(({ origin }) => origin)).toEqual([undefined, undefined]);
   });
 
-  it('makes deploys and other upgrades wait until it has ended', async () => {
+  it('does not call a service up to date whose tasks run the image from before a failed release', async () => {
+    const world = await aWorld(MIGRATING, { 'app:1': '2' });
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => (nextState(task) === 'complete' ? 'failed' : nextState(task));
+    await world.upgrade();
+    const { updates } = await world.api.Upgrades.listImageUpdates({ stack: '' }, aCall());
+    expect(updates).toMatchObject([{ service: 'shop_web', note: expect.stringContaining('older image') }]);
+  });
+
+  it('stops, and names the way back, if somebody removes a service meanwhile', async () => {
+    const world = await aWorld(PLAIN, { 'app:1': '2' });
+    await world.begin();
+    const pass = world.pass.bind(world);
+    world.pass = async (seconds) => {
+      if (world.builds().web) await world.api.Control.removeService({ reference: 'shop_web' }, aCall());
+      return pass(seconds);
+    };
+    const summary = expect.stringMatching(/removed services.*stack rollback shop/);
+    expect([await world.finish(), world.builds()]).toMatchObject([{ outcome: 'stopped', summary }, { cache: '1' }]);
+  });
+
+  it('changes nothing while the backup repository cannot be read', async () => {
+    const world = await aWorld(PLAIN, { 'app:1': '2' });
+    await world.begin();
+    const record = world.store.view.get('upgrade', 'shop');
+    const object = { ...record, latest: { ...record.latest, takesBackup: true, restoresOnFailure: true } };
+    world.store.seed({ action: 'update', kind: 'upgrade', object });
+    world.calls.listStackBackups = () => Promise.reject(new RpcError('unavailable', 'No answer.'));
+    expect(await world.finish()).toMatchObject({ outcome: 'not-started', error: 'No answer.' });
+    expect(world.latest.revision).toBeUndefined();
+  });
+
+  it('makes deploys and other upgrades wait until it has ended, and refuses scaling', async () => {
     const world = await aWorld(PLAIN, { 'app:1': '2' });
     const { updateService } = world.calls;
     const lease = { stack: 'shop', token: 'deploy', timeoutMs: 0 };
@@ -132,6 +166,7 @@ describe('an upgrade', () => {
     world.calls.updateService = async (...call) => {
       await world.pass(60);
       answers = [await world.api.Stacks.beginDeploy(lease, aCall()), await world.begin().catch(({ code }) => code)];
+      await expect(updateService(call[0], aCall())).rejects.toThrow('An upgrade of stack "shop" is in progress');
       return updateService(...call);
     };
     expect(await world.upgrade()).toMatchObject({ outcome: 'succeeded' });
@@ -175,6 +210,19 @@ describe('a schedule', () => {
     expect(await world.finish()).toMatchObject({ user: 'schedule', changes: [{ service: 'shop_web' }] });
     await look();
     expect(world.store.view.get('upgrade', 'blog').latest).toMatchObject({ phase: 'fetching' });
+  });
+
+  it('does not hide the advice of an upgrade that has stopped', async () => {
+    const world = await aWorld(
+      { ...MIGRATING, zmigrate: scheduled('app:1'), web: { ...MIGRATING.web, ...scheduled('app:1') } },
+      { 'app:1': 'bad' },
+    );
+    const look = schedulesOf(world);
+    for (const minutes of [0, 60]) await look(minutes);
+    await world.finish();
+    world.registry['app:1'] = '3';
+    await look(60);
+    expect(problemsOf(world)).toMatchObject([{ severity: 'error', reason: expect.stringContaining('stack rollback') }]);
   });
 
   it('is silent when nothing is new, and reports a refusal once for each time', async () => {

@@ -18,6 +18,7 @@ import {
   NO_BACKUP_REPOSITORY,
   withSortedCredentials,
   withKeptSavedMounts,
+  stackOfSpec,
 } from '@skep/objects';
 import {
   downtimeWarning,
@@ -39,6 +40,7 @@ import {
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { type Change, labelFilterOf, type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
+import { isLeasedByUpgrade } from '../../../state/stack-upgrades.ts';
 import { filesPresent } from '../files/container-files.ts';
 import { steadyTimeMs, timeoutSinceStepMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -122,6 +124,7 @@ export function serviceHandlers(
     updateService: (request, context: ReviewedContext) =>
       access.write(context, (view) => {
         refuseNewerStore(view, request.checkIndex);
+        if (context.caller.kind !== 'internal') refuseDuringUpgrade(view, request.spec);
         return planUpdate(view, { ...request, principal: context.review?.principal() }, clock.wallTimeMs());
       }),
 
@@ -140,6 +143,14 @@ export function serviceHandlers(
       return { ...judged, states: withAnswersWarnings?.(judged.states) ?? judged.states };
     },
   };
+}
+
+/** The change would end the upgrade's release without a verdict, or be lost in its restore. */
+function refuseDuringUpgrade(view: StoreView, spec: ServiceSpec): void {
+  const stack = stackOfSpec(spec);
+  if (stack === undefined || !isLeasedByUpgrade(view, stack)) return;
+  const remedy = 'Try again when "swarmctl status" no longer lists that.';
+  throw new RpcError('failed-precondition', `An upgrade of stack "${stack}" is in progress. ${remedy}`);
 }
 
 export function planCreate(

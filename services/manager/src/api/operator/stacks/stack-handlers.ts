@@ -75,7 +75,8 @@ export function stackHandlers(
         const history = historyIn(view, stack);
         const { newest } = history;
         if (newest?.watch?.token === watch.token) return { history };
-        refuseDuringRestore(view, stack);
+        // A deploy waits for an upgrade, and so for its restore.
+        if (!isLeasedByUpgrade(view, stack)) refuseDuringRestore(view, stack);
         if (newest && isBusy(history, steadyTimeMs(clock))) return { history, busyWith: newest };
         const names = recordPresent(history, hasErrors).map(nameOf);
         const isMixed = history.newest?.state !== 'succeeded' && names.length > 0;

@@ -55,6 +55,12 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
     const remedy = 'Try again when "swarmctl status" no longer lists that.';
     throw new RpcError('aborted', `An upgrade, release or restore of stack "${stack}" is in progress. ${remedy}`);
   };
+  const refuseUnfit = async (view: StoreView, stack: string): Promise<void> => {
+    const hasErrors = (await dependencies.routeChecks?.()?.haveErrors(stayingServices(view, stack))) === true;
+    refuseBusy(view, stack);
+    const unfit = whyUnfit(historyOf(view, stack), hasErrors);
+    if (unfit !== undefined) throw refused(unfit);
+  };
   const withPlatforms = async (changes: readonly ImageChange[], context: CallContext): Promise<ImageChange[]> => {
     const groups = [...Map.groupBy(changes, ({ after }) => after)].map(async ([image, own]) => {
       const services = own.flatMap(({ service }) => store.view.byName('service', service) ?? []);
@@ -88,16 +94,17 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       const { view } = store;
       const choice = chooseUpgrades(view, request, isScheduled);
       context.review?.note(`${choice.changes.length} services${validateOnly ? ', only planned' : ''}`);
-      if (choice.changes.length === 0 && choice.unanswered.length > 0)
-        throw refused([`It is unknown whether stack "${stack}" has newer images.`, ...choice.unanswered].join('\n'));
+      if (choice.changes.length === 0 && choice.unanswered !== undefined)
+        throw refused(`It is unknown whether stack "${stack}" has newer images. ${choice.unanswered}`);
       refuseUnplanned(request, choice.changes);
-      if (choice.changes.length === 0) return { warnings: choice.warnings };
+      if (choice.changes.length === 0) {
+        // After a failed release, the specs have images that the tasks may not run.
+        if (!isScheduled && historyOf(view, stack).newest?.state === 'failed') await refuseUnfit(view, stack);
+        return { warnings: choice.warnings };
+      }
       const { warnings, ...safeguards } = planSafeguards(view, request, guard.principalOf(context));
       const changes = await withPlatforms(choice.changes, context);
-      const hasErrors = (await dependencies.routeChecks?.()?.haveErrors(stayingServices(view, stack))) === true;
-      refuseBusy(view, stack);
-      const unfit = whyUnfit(historyOf(view, stack), hasErrors);
-      if (unfit !== undefined) throw refused(unfit);
+      await refuseUnfit(view, stack);
       // The leader writes with all rights, so the caller's are checked here.
       const specs = changes.map((one) =>
         upgradedSpecOf(mustExist(view.byName('service', one.service), 'a service'), one),
