@@ -12,6 +12,12 @@ import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots, pars
 const QUERY_DEADLINE_MS = 120_000;
 /** Failed requests after which a query gives up. */
 const QUERY_RETRIES_MAX = 3;
+/**
+ * restic starts by listing the locks and snapshots, and then loads each. If another run has removed one in between, it
+ * retries that load for half a minute and fails, whereas a new start succeeds at once.
+ */
+const LISTED_FILE = /^Load\(<(lock|snapshot)\//;
+const RESTARTS_MAX = 3;
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 const ERROR_LINES_MAX = 6;
 /** restic saved a snapshot without some of the files. */
@@ -43,6 +49,8 @@ export class ResticFailure extends OperationFailure {
     return this.stderr.includes('repository is already locked');
   }
 }
+
+class OutdatedListing extends Error {}
 
 export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities' | 'isUrgent'> {
   /** Completes the sentence "restic could not …". */
@@ -76,6 +84,16 @@ export class Restic {
 
   /** The lines of its output, without those on progress. Rejects with ResticFailure, or as a helper does. */
   async run(call: ResticCall): Promise<readonly string[]> {
+    for (let restarts = 0; ; restarts += 1) {
+      try {
+        return await this.runOnce(call, restarts < RESTARTS_MAX);
+      } catch (error) {
+        if (!(error instanceof OutdatedListing)) throw error;
+      }
+    }
+  }
+
+  private async runOnce(call: ResticCall, mayRestart: boolean): Promise<readonly string[]> {
     const abandoned = new AbortController();
     const recent: string[] = [];
     const giveUp = (why: string): void => abandoned.abort(this.failure(call, [...recent.slice(-1), why].join('\n')));
@@ -86,6 +104,7 @@ export class Restic {
       if (file !== undefined) unread[file.hasVanished ? 'vanished' : 'others'] += 1;
       if (file?.hasVanished === true) return true;
       if (!line.includes('retrying after')) return false;
+      if (mayRestart && LISTED_FILE.test(line)) abandoned.abort(new OutdatedListing());
       recent[0] = line.replace(/ returned error, retrying after [^:]*/, '');
       retriesLeft -= 1;
       if (retriesLeft === 0) giveUp('');
