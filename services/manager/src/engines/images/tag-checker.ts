@@ -114,7 +114,10 @@ async function examine(
     }
     return found;
   }
-  return { ...before, error: `The registry check has failed: ${problem ?? 'no service follows the tag'}.` };
+  const remedy = /HTTP 40[13]/.test(problem ?? '')
+    ? ' To store new credentials, deploy with --with-registry-auth.'
+    : '';
+  return { ...before, error: `The registry check has failed: ${problem ?? 'no service follows the tag'}.${remedy}` };
 }
 
 function findPause(view: StoreView, tag: string, nowMs: number): number | undefined {

@@ -315,6 +315,11 @@ export class UpgradeRunner {
     const { upgrade } = this;
     return this.commit((history) => {
       if (upgrade.phase === 'restoring') {
+        // Nobody watches a scheduled upgrade, and its problem points to the history.
+        const addCause = ({ error }: StackRevision): Partial<StackRevision> => ({
+          error: shortened(`The restore of its backup has failed: ${detail ?? problem} The release: ${error}`),
+        });
+        if (history.newest?.number === upgrade.revision) history.change(addCause);
         const ending = this.awaitingUser(
           `Revision ${upgrade.revision} has failed, and so has the restore of its backup.`,
         );

@@ -158,6 +158,18 @@ describe('an upgrade', () => {
     expect(world.latest.revision).toBeUndefined();
   });
 
+  it('records why the restore has failed', async () => {
+    const world = await aWorld(PLAIN, { 'app:1': 'bad' });
+    await world.begin();
+    const record = world.store.view.get('upgrade', 'shop');
+    const object = { ...record, latest: { ...record.latest, restoresOnFailure: true, backupId: 'b1' } };
+    world.store.seed({ action: 'update', kind: 'upgrade', object });
+    world.calls.listStackBackups = async () => ({});
+    world.calls.restoreStack = () => Promise.reject(new RpcError('not-found', 'No such backup.'));
+    expect(await world.finish()).toMatchObject({ outcome: 'stopped', summary: expect.stringContaining('--with-data') });
+    expect(world.revisions[0].error).toContain('No such backup.');
+  });
+
   it('makes deploys and other upgrades wait until it has ended, and refuses scaling', async () => {
     const world = await aWorld(PLAIN, { 'app:1': '2' });
     const { updateService } = world.calls;
