@@ -26,6 +26,8 @@ export interface StackRequest {
   /** Removes the stack's services that are not desired. */
   readonly prune?: boolean;
   readonly resolveImage?: ImageResolver;
+  /** A Docker Compose project that `prepare` stops. */
+  readonly replacedProject?: string;
   /** Runs once everything is checked, before the first write. */
   readonly prepare?: (() => Promise<void>) | undefined;
   /** Problems that the caller has found, to be reported with the others. */
@@ -48,7 +50,7 @@ export async function checkStack(
   request: StackRequest,
   validateOnly: boolean,
 ): Promise<CheckedStack> {
-  const { stack } = request;
+  const { stack, replacedProject } = request;
   const inventory = await readInventory(control);
   const desired = withDottedNetworks(stack, request.desired, inventory);
   const missing = findMissingObjects(desired, inventory);
@@ -88,8 +90,9 @@ export async function checkStack(
     ...missing.flatMap(standInFor),
     ...toChanges(versioned.desired, inventory),
   ];
+  const deployed = { deployedStack: stack, ...(replacedProject && { replacedProject }) };
   const dryRun = await control
-    .planChanges({ changes, listRefusals: true, validateOnly, deployedStack: stack }, { deadlineMs: PLAN_DEADLINE_MS })
+    .planChanges({ changes, listRefusals: true, validateOnly, ...deployed }, { deadlineMs: PLAN_DEADLINE_MS })
     .catch((error: unknown) => {
       // The plan as a whole can be refused too, as for its size.
       if (!['invalid-argument', 'failed-precondition', 'not-found'].some((code) => failedWith(error, code)))

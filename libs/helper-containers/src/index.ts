@@ -12,3 +12,4 @@ export {
 } from './helper-spec.ts';
 export { type Helper, type HelperExit, type HelperOptions, runHelper, startHelper } from './helper-container.ts';
 export { createHelper, removeHelper } from './helper-creation.ts';
+export { ATTRIBUTE_OPTIONS, exclusionOf, MEASURE_ROOM, NEW_MARK, PARTIAL_CODES } from './copy-scripts.ts';

@@ -77,7 +77,7 @@ export class RemoteEngine extends EngineClient {
     return lost(cause);
   }
 
-  protected refused(status: number, given: string): CliError {
+  protected refused(status: number, given: string): Error {
     const reason = given || `status ${status}`;
     // A denial, or a cluster that cannot answer, is the manager's word and not an engine's.
     const isManagers = given !== '' && (status === 403 || status === 503);

@@ -676,6 +676,8 @@ export interface PlanChangesRequest {
   readonly validateOnly?: boolean;
   /** The changes are a deploy of this stack, and have every service of its file. Its other services have left the file. */
   readonly deployedStack?: string;
+  /** The deploy first stops this Docker Compose project, so its containers do not count as writers of the volumes. */
+  readonly replacedProject?: string;
 }
 
 /** A planned action. */

@@ -354,8 +354,8 @@ export interface Task {
   /** The cluster volumes chosen for its mounts. Unset if there are none. */
   readonly volumes?: TaskVolumes;
   /**
-   * The service's labels when the task was created, for templates. Unset if there were none or no template can use
-   * them.
+   * The service's labels when the task was created, for templates and for com.skep.imported-from. Unset if neither
+   * needs them.
    */
   readonly serviceLabels?: ServiceLabels;
   /**

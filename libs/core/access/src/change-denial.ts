@@ -8,6 +8,7 @@ import {
   formerVersions,
   hostsOverlap,
   imageNameFor,
+  IMPORTED_FROM_LABEL,
   isArchiveFile,
   isBackupSecret,
   isDashboardSecret,
@@ -240,7 +241,14 @@ function grantsOf(question: Question, service: Service): readonly Grant[] {
     denial: () => reservedPortDenial(view, principal, [port], ownPorts),
   }));
   const ofStacks = principal.stacks.length === 0 ? [] : stackGrantsOf(question, service);
-  return [...settings, ...ports, ...takeOverGrantsOf(principal, spec), ...ofStacks];
+  return [...settings, ...ports, ...takeOverGrantsOf(principal, spec), ...importGrantsOf(principal, spec), ...ofStacks];
+}
+
+/** The label opens the anonymous volumes of any container on a node. */
+function importGrantsOf(principal: Principal, { annotations: { name, labels } }: ServiceSpec): readonly Grant[] {
+  const containerIds = labels[IMPORTED_FROM_LABEL];
+  const action = `Giving the service "${name}" the label ${IMPORTED_FROM_LABEL}`;
+  return containerIds ? [{ key: `import ${containerIds}`, denial: () => roleDenial(principal, 'admin', action) }] : [];
 }
 
 /** Each port is a grant of its own. Otherwise one could add port 22 to a service that an admin has labelled. */

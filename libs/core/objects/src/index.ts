@@ -452,6 +452,7 @@ export {
   isSharedFileSystem,
   isSystemPath,
   cleanPath,
+  IMPORTED_FROM_LABEL,
   KEPT_VOLUMES_LABEL,
   mapMounts,
   pathWithin,
@@ -462,6 +463,7 @@ export {
   withDeferredPins,
   withKeptProjectMounts,
 } from './projects/project-mounts.ts';
+export { COMPOSE_LABELS } from './projects/compose-labels.ts';
 export {
   type FileSet,
   filePathsIn,

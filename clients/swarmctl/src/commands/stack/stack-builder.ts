@@ -61,7 +61,7 @@ export class StackBuilder {
     });
   }
 
-  private async tag(imageId: string, name: string, headers: Record<string, string> = {}): Promise<void> {
+  async tag(imageId: string, name: string, headers: Record<string, string> = {}): Promise<void> {
     const [repo = '', tag = 'latest'] = name.split(/:(?=[^/]*$)/);
     const path = `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`;
     await this.api.json({ method: 'POST', path, headers });

@@ -117,9 +117,9 @@ async function deploy(
   const outcome: Outcome = {};
   const wait: DeployOptions['wait'] = (applied, release) =>
     waitForApplied(connection, applied, waiting, terminal, release);
-  const token = randomUUID();
+  const revision = revisionOptionsOf(connection, input, waiting, terminal);
   const backUp = async (): Promise<void> => {
-    const release = { stack: input.stack, deployToken: token, quiet: waiting.quiet };
+    const release = { stack: input.stack, deployToken: revision.token, quiet: waiting.quiet };
     Object.assign(outcome, { backupId: await backUpBeforeRelease(connection, release, terminal) });
   };
   await deployStack(connection.control, request, {
@@ -131,16 +131,11 @@ async function deploy(
     ...(waiting.detach ? {} : { wait }),
     ...(flags.backup === true && { beforeChange: backUp }),
     revision: {
-      stacks: connection.stacks,
-      token,
+      ...revision,
       file: request.file,
-      variables: input.variables,
       origin,
       warningDigests: () => [...warnings.digests],
       rollbackOnFailure: flags.rollbackOnFailure === true,
-      timeoutMs: waiting.stallMs,
-      sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
-      onBusy: busyNotice(terminal),
       onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
       onLastingFailure: (failed) => Object.assign(outcome, { failed }),
     },
@@ -165,6 +160,20 @@ async function deploy(
     printLine(terminal.err, waiting.detach ? `Deploying ${release} ${result}` : `Deployed ${release}`);
   }
   await printUrls(connection, input.stack, waiting, terminal);
+}
+
+/** What every deploy of a file tells its stack's history. */
+export function revisionOptionsOf(
+  { stacks }: Connection,
+  { variables }: StackInput,
+  waiting: WaitOptions,
+  terminal: Terminal,
+): DeployOptions['revision'] {
+  return {
+    ...{ stacks, variables, token: randomUUID(), rollbackOnFailure: false, timeoutMs: waiting.stallMs },
+    sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
+    onBusy: busyNotice(terminal),
+  };
 }
 
 /** Empty if the manager has no history or does not show it. The deploy's own calls report what matters of that. */

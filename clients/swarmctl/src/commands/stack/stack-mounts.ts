@@ -27,6 +27,8 @@ export interface MountFlags {
   readonly format?: string;
   /** Not a flag: `stack plan` sets it. */
   readonly isPlan?: boolean;
+  /** Not a flag: an import compares the project's files with the server's, and may leave some out. */
+  readonly revise?: (plan: MountPlan) => Promise<void>;
 }
 
 export interface MountedStack {
@@ -62,6 +64,7 @@ export async function planMounts(
   const disk = new ProjectDisk(folders);
   await planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
   if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
+  if (plan.problems.length === 0) await flags.revise?.(plan);
   planHostPaths(plan, hostPaths, findings);
   for (const use of hostMounts) {
     if (!plan.hasSteps(use) || use.readOnly || plan.claims(use) || isSystemPath(use.source)) continue;

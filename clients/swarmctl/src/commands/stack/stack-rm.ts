@@ -90,7 +90,8 @@ async function removeWithVolumes(
   await removeVolumes(connection, volumes, terminal);
 }
 
-function removeObjects(
+/** Removes all but the volumes. */
+export function removeObjects(
   connection: Connection,
   stacks: readonly string[],
   options: { readonly detach?: boolean; readonly known?: readonly string[] },

@@ -149,6 +149,8 @@ function judge(
   if (present === 'folder' && after === undefined) return 'done';
   if (isForced(input, edit)) return 'forced';
   if (use === 'new' || present === 'sent-folder') return 'safe';
+  // An empty file, such as acme.json, only stands for the one that a container has filled.
+  if (before === undefined && after?.kind === 'file' && after.size === 0 && present?.startsWith('file')) return 'done';
   if (adopted.includes(path)) return after === undefined ? 'done' : 'conflict';
   const wouldMix = base === undefined && use === 'written' && after?.kind !== 'folder';
   return present === contentOf(before) && present !== 'folder' && !wouldMix ? 'safe' : 'conflict';

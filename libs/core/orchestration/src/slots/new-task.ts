@@ -1,5 +1,5 @@
 import type { RestartRecord, ServiceSpec, Task } from '@skep/contracts';
-import { isJob, isLocalVolume, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
+import { IMPORTED_FROM_LABEL, isJob, isLocalVolume, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from '../task-condition.ts';
 import { hostDataOf } from '../volumes/host-data.ts';
@@ -24,7 +24,8 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   const { service, now } = context;
   const { name, labels } = service.spec.annotations;
   const spec = options.spec?.task ?? service.spec.task;
-  const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
+  const asksForLabels =
+    IMPORTED_FROM_LABEL in labels || (Object.keys(labels).length > 0 && mayAskForLabels(spec.container));
   const hasPredecessor = options.slot.tasks.length > 0 && options.overlaps !== true;
   const task: Task = {
     id: context.newId(),

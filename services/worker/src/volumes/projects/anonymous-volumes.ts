@@ -3,7 +3,14 @@ import { posix } from 'node:path';
 import { messageOf } from '@skep/base';
 import type { ImageCopiesMethods, Mount, Task, VolumeToFill } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { cleanPath, isTerminal, KEPT_VOLUMES_LABEL, localVolumesOf, positionOfTask } from '@skep/objects';
+import {
+  cleanPath,
+  IMPORTED_FROM_LABEL,
+  isTerminal,
+  KEPT_VOLUMES_LABEL,
+  localVolumesOf,
+  positionOfTask,
+} from '@skep/objects';
 import {
   type ContainerCreation,
   type ContainerEngine,
@@ -40,7 +47,7 @@ export async function withKeptVolumes(
   creation: ContainerCreation,
   signal: AbortSignal,
 ): Promise<ContainerCreation> {
-  if (earlierTasksOf(parts, task).length === 0) return creation;
+  if (earlierTasksOf(parts, task).length === 0 && !importedIdOf(task)) return creation;
   const { spec, files = [] } = creation;
   const image = await inspectImage(parts.local, spec.image, signal);
   const declared = Object.keys(image.Config?.Volumes ?? {}).map((target) => posix.resolve('/', target));
@@ -118,6 +125,11 @@ function earlierTasksOf({ tasks }: AnonymousVolumeDependencies, task: Task): rea
   return task.keepsAnonymousVolumes === true ? tasks().filter(isOfSlot) : [];
 }
 
+/** The container that the task's slot had under Docker Compose, while an import is under way. */
+function importedIdOf({ serviceLabels, slot }: Task): string | undefined {
+  return serviceLabels?.items[IMPORTED_FROM_LABEL]?.split(' ')[Math.max(slot, 1) - 1];
+}
+
 /** The slot's containers on this node, from the one that ran last. A failed `start-first` update leaves a newer one. */
 async function predecessorsOf(
   parts: AnonymousVolumeDependencies,
@@ -125,9 +137,9 @@ async function predecessorsOf(
   signal: AbortSignal,
 ): Promise<readonly Predecessor[]> {
   const found: Predecessor[] = [];
-  for (const task of earlierTasksOf(parts, successor)) {
-    if (!task.status.container) continue;
-    const container = await parts.engine.inspectContainer(task.status.container.containerId, signal);
+  for (const task of [...earlierTasksOf(parts, successor), successor]) {
+    const id = task === successor ? importedIdOf(task) : task.status.container?.containerId;
+    const container = id ? await parts.engine.inspectContainer(id, signal) : undefined;
     if (container !== undefined) found.push({ task, container });
   }
   const endOf = ({ container }: Predecessor): number =>

@@ -1,13 +1,11 @@
 // Compose creates a project's containers one by one, and a container cannot move. A later one may need the network or
 // the volumes of an earlier one together with a bind mount or another volume, so a project keeps to one node.
 import type { PlaceContainerRequest, StandaloneContainer, StandaloneSpec } from '@skep/contracts';
+import { COMPOSE_LABELS, ONE_OFF_LABEL } from '@skep/objects';
 import type { ContainerDemands } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
-const PROJECT_LABEL = 'com.docker.compose.project';
-const SERVICE_LABEL = 'com.docker.compose.service';
-const NUMBER_LABEL = 'com.docker.compose.container-number';
-const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
+const { project: PROJECT_LABEL, service: SERVICE_LABEL, number: NUMBER_LABEL } = COMPOSE_LABELS;
 
 type Labels = Readonly<Record<string, string>>;
 

@@ -7,6 +7,7 @@ import {
   meetsConstraintsOf,
   OPERATION_LABEL,
   pinningOf,
+  COMPOSE_LABELS,
   resolveReplicas,
   SHARE_VOLUMES_LABEL,
   sharingLabelOf,
@@ -49,7 +50,7 @@ export function withForeignWriterChecks(
       const plan = await handlers.planChanges(request, context);
       if (request.deployedStack === undefined || plan.refusals?.items.length !== 0) return plan;
       const specs = request.changes.flatMap((change) => (change.kind === 'service' ? change.spec : []));
-      const found = await findRefusals(store.view, pool, specs, context.signal);
+      const found = await findRefusals(store.view, pool, specs, context.signal, request.replacedProject);
       const items = request.changes.flatMap((change, changeIndex) => {
         const message = change.kind === 'service' ? found.get(change.spec) : undefined;
         return message === undefined ? [] : { changeIndex, message };
@@ -64,6 +65,7 @@ async function findRefusals(
   pool: EnginePool,
   specs: readonly ServiceSpec[],
   within: AbortSignal,
+  replacedProject?: string,
 ): Promise<ReadonlyMap<ServiceSpec, string>> {
   const joinings = specs.flatMap((spec) => joiningsOf(view, spec));
   if (joinings.length === 0) return new Map();
@@ -74,7 +76,10 @@ async function findRefusals(
       );
       if (here.length === 0) return [];
       const query = { filters: JSON.stringify({ volume: here.map(({ source }) => source) }) };
-      const running = await engine.json<ListedContainer[]>({ path: '/containers/json', query, signal });
+      const listed = await engine.json<ListedContainer[]>({ path: '/containers/json', query, signal });
+      const running = listed.filter(
+        ({ Labels }) => !replacedProject || Labels?.[COMPOSE_LABELS.project] !== replacedProject,
+      );
       return here.flatMap(({ spec, source }) => {
         const name = running.find((one) => isForeignWriter(one, source))?.Names?.[0]?.replace(/^\//, '');
         return name === undefined ? [] : [[spec, describeRefusal(source, name, engine.name)] as const];

@@ -1,24 +1,14 @@
 // Staged data shares its disk with the volumes that are in service, so it must not fill that disk.
-import { type HelperVolume, READ_CAPABILITIES } from '@skep/helper-containers';
+import { type HelperVolume, MEASURE_ROOM, READ_CAPABILITIES } from '@skep/helper-containers';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagedNameOf } from '../operations/staging.ts';
 
 const MIB = 1024 ** 2;
 const REMEDY = 'Free some space there, or choose another node.';
-/** What is left to others: a fiftieth of the disk, or this. */
-const RESERVE_BYTES_MAX = 256 * MIB;
 
-/** Sets `room` to the bytes that are free beyond the reserve. A file system that reports no size has room. */
-const MEASURE_ROOM = `
-measure() {
-  set -- $(stat -f -c '%a %b %S' /staging) 0 0 0
-  reserve=$(($2 * $3 / 50))
-  [ $reserve -le ${RESERVE_BYTES_MAX} ] || reserve=${RESERVE_BYTES_MAX}
-  [ "$2" = 0 ] && room=${Number.MAX_SAFE_INTEGER} || room=$(($1 * $3 - reserve))
-}`;
-const PRINT_ROOM = `${MEASURE_ROOM}\nmeasure; echo $room`;
-const AWAIT_FULL = `${MEASURE_ROOM}\nwhile measure; [ $room -ge 0 ]; do sleep 0.1; done; echo full`;
+const PRINT_ROOM = `${MEASURE_ROOM}\nmeasure /staging; echo $room`;
+const AWAIT_FULL = `${MEASURE_ROOM}\nwhile measure /staging; [ $room -ge 0 ]; do sleep 0.1; done; echo full`;
 /** Arguments: directories. Prints a line for each. */
 const PRINT_USAGE = 'for path; do du -sk "$path" 2>/dev/null | cut -f 1; done';
 

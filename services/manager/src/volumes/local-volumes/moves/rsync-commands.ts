@@ -1,4 +1,5 @@
 import { assertNever } from '@skep/base';
+import { ATTRIBUTE_OPTIONS, NEW_MARK } from '@skep/helper-containers';
 
 /** Where both helpers mount the volumes, each under its index. */
 export const VOLUMES_PATH = '/volumes';
@@ -10,8 +11,6 @@ export const DIFFERENCE_LINE = 'skep-differs ';
 /** A line of `--info=progress2`, which starts with the bytes done. */
 export const PROGRESS_LINE = /^\s*(\d+) +\d+% /;
 
-/** Covers file systems that keep whole seconds, and the kernel's coarse clock. */
-const MARK_MARGIN_S = 2;
 const IO_TIMEOUT_S = 1_800;
 
 /** One run of rsync between the two nodes. */
@@ -21,11 +20,7 @@ export type Pass =
   /** The files that have changed since a mark, by checksum. */
   | { readonly kind: 'contents'; readonly mode: 'live' | 'final' | 'compare'; readonly since: number };
 
-/**
- * A mark is a time on the source's clock, after which every write changes the file's ctime. The flush ensures that for
- * memory-mapped files, whose times change only with the first write to a clean page.
- */
-const TAKE_MARK = `echo "${MARK_LINE}$(($(date +%s) - ${MARK_MARGIN_S}))" >&2; sync -f ${VOLUMES_PATH}/*`;
+const TAKE_MARK = `echo "${MARK_LINE}${NEW_MARK}" >&2; sync -f ${VOLUMES_PATH}/*`;
 const MEASURE = `echo "${SIZE_LINE}$(du -scb ${VOLUMES_PATH}/* 2>/dev/null | tail -n 1)" >&2`;
 const LIST_CHANGED = `find ${VOLUMES_PATH} -ignore_readdir_race -type f -newerct "@$1" -printf '%P\\0' >/tmp/changed`;
 
@@ -38,21 +33,6 @@ const SERVE = 'IFS= read -r options; set -f; exec rsync --server --sender $optio
  */
 const BRIDGE = 'shift 4; echo "$*" >&4; exec 5<&0; cat <&5 >&4 & exec cat <&3';
 const CONNECT = `exec 3<&0 4>&1 </dev/null >&2; rsync --rsh="sh -c '${BRIDGE.replace(/["$]/g, '\\$&')}' bridge" "$@"`;
-
-/** What makes a copy exact. */
-export const ATTRIBUTE_OPTIONS: readonly string[] = [
-  '--archive',
-  '--hard-links',
-  '--acls',
-  '--xattrs',
-  '--sparse',
-  '--numeric-ids',
-  // Compares times to the nanosecond.
-  '--modify-window=-1',
-  // Each engine labels its own volumes. Any filter replaces rsync's default, which is the second one.
-  '--filter=-x security.selinux',
-  '--filter=-x system.*',
-];
 
 const COMMON_OPTIONS = [
   ...ATTRIBUTE_OPTIONS,

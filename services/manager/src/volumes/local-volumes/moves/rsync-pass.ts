@@ -3,6 +3,7 @@ import {
   type Helper,
   type HelperExit,
   type HelperVolume,
+  PARTIAL_CODES,
   READ_CAPABILITIES,
   WRITE_CAPABILITIES,
 } from '@skep/helper-containers';
@@ -20,8 +21,7 @@ import {
   VOLUMES_PATH,
 } from './rsync-commands.ts';
 
-/** rsync's exit codes. Files that change or vanish while they are read cause the first two. */
-const PARTIAL_CODES: readonly number[] = [23, 24];
+/** Exit codes of rsync. */
 const BROKEN_STREAM_CODES: readonly number[] = [10, 12, 20, 30];
 const ERROR_LINES_MAX = 3;
 

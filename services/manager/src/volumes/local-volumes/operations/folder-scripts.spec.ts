@@ -14,7 +14,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, relative } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { exclusionOf, FOLDER_SCRIPTS } from './folder-scripts.ts';
+import { exclusionOf } from '@skep/helper-containers';
+import { FOLDER_SCRIPTS } from './folder-scripts.ts';
 
 const FORMER = { rows: 'now', later: 'new' };
 const STAGED = { rows: 'old', 'sub/gone': 'back' };

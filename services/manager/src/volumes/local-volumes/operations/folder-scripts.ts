@@ -1,5 +1,5 @@
 // The swap for a host folder. It may be a mount point or lie on another disk, so its files are copied.
-import { ATTRIBUTE_OPTIONS } from '../moves/rsync-commands.ts';
+import { ATTRIBUTE_OPTIONS } from '@skep/helper-containers';
 import type { SwapScripts } from './swap-scripts.ts';
 
 /**
@@ -57,8 +57,3 @@ if is installed; then
   become installed mixed
 fi`,
 };
-
-/** rsync's option that spares a path inside the folder. A backslash is special only in a pattern with wildcards. */
-export function exclusionOf(path: string): string {
-  return `--exclude=/${/[*?[]/.test(path) ? path.replace(/[*?[\\]/g, '\\$&') : path}`;
-}

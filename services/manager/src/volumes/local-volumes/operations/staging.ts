@@ -1,10 +1,10 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
 import { OPERATION_LABEL, replacedCopyOf, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
-import { ALL_XATTRS, type HelperBind, WRITE_CAPABILITIES } from '@skep/helper-containers';
+import { ALL_XATTRS, exclusionOf, type HelperBind, WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { directoryOfVolumes } from '../copies/stamps.ts';
 import { OperationFailure } from '../operation-errors.ts';
-import { exclusionOf, FOLDER_SCRIPTS } from './folder-scripts.ts';
+import { FOLDER_SCRIPTS } from './folder-scripts.ts';
 import type { OperationRun } from './operation-run.ts';
 import { type HostFolder, INSTALLATION_STATE, type Labels, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
 import { type SwapScripts, VOLUME_SCRIPTS } from './swap-scripts.ts';

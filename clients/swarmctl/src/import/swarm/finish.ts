@@ -1,7 +1,7 @@
 import { hostnameOf } from '@skep/objects';
 import { releaseVolume } from './anonymous-volumes.ts';
 import type { ImportContext, Survey } from './survey.ts';
-import { get, waitUntil } from './swarm-client.ts';
+import { get, waitUntil } from '../engines.ts';
 import { recordOf, type SwarmNode } from './swarm-state.ts';
 
 /** What would be erased with the Swarm, and is not in Skep. */

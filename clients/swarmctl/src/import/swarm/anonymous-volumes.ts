@@ -1,4 +1,4 @@
-import type { RemoteEngine } from '../client/node-engine.ts';
+import type { RemoteEngine } from '../../client/node-engine.ts';
 import type { SwarmClient } from './swarm-client.ts';
 import type { SavedVolume } from './swarm-state.ts';
 

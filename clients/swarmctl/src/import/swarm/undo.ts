@@ -1,13 +1,14 @@
 import type { LocalVolume, Service } from '@skep/contracts';
 import { volumeScopeOf } from '@skep/objects';
-import { CliError } from '../cli/cli-error.ts';
-import { listServices, listTasks, READ } from '../client/listing.ts';
+import { CliError } from '../../cli/cli-error.ts';
+import { listServices, listTasks, READ } from '../../client/listing.ts';
+import { findReturnObstacle } from '../steps.ts';
 import { releaseVolume } from './anonymous-volumes.ts';
 import { savedMountsOf } from './convert.ts';
 import type { PlannedService } from './plan.ts';
 import { awaitHandover, clientsFirst, setPhase, stopInSwarm } from './stop-in-swarm.ts';
 import type { ImportContext, Survey } from './survey.ts';
-import { get, waitUntil } from './swarm-client.ts';
+import { get, waitUntil } from '../engines.ts';
 import {
   isRunning,
   type Machine,
@@ -117,16 +118,10 @@ function undoObstacles(
 ): readonly string[] {
   const { name, spec, footprint, hasData, record } = service;
   if (!hasData || record?.phase === 'begun') return [];
+  const names = all.map((own) => own.name);
   const obstacles = volumes
     .filter((volume) => volumesOf(service).includes(volume.name))
-    .flatMap((volume) => {
-      const others = [...volume.services.filter((one) => !all.some((own) => own.name === one)), ...volume.containers];
-      const isBusy = ['moving', 'backing-up', 'restoring'].includes(volume.state);
-      if (isBusy) return `Volume ${volume.name} is ${volume.state}. Wait until that has ended.`;
-      return others.length > 0
-        ? `Volume ${volume.name} is also used by ${others.join(', ')} in Skep. Remove that.`
-        : [];
-    });
+    .flatMap((volume) => findReturnObstacle(volume, names) ?? []);
   if (footprint.nodeIds.some((id) => !machines.some(({ node }) => node.id === id))) {
     obstacles.push(
       `The data of ${name} is on a node that is down or not in the Swarm. Bring it back, or move the data.`,

@@ -1,20 +1,21 @@
 import { parseDuration } from '@skep/compose/values';
 import { type Command, Option } from 'commander';
-import { CliError } from '../cli/cli-error.ts';
-import { confirm } from '../cli/confirm.ts';
-import { escapeLine } from '../cli/escape.ts';
-import { printLine, type Terminal } from '../cli/terminal.ts';
-import { warn } from '../cli/warning.ts';
-import { withConnection } from '../client/connection.ts';
-import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { describePlan } from '../import/describe-plan.ts';
-import { finishImport, finishObstacles } from '../import/finish.ts';
-import { moveToSkep } from '../import/move.ts';
-import { findRefusals, type ImportContext, survey } from '../import/survey.ts';
-import { SwarmClient } from '../import/swarm-client.ts';
-import { recordOf } from '../import/swarm-state.ts';
-import { undoImport } from '../import/undo.ts';
-import { accept } from '../spec/flag-reader.ts';
+import { confirm } from '../../cli/confirm.ts';
+import { escapeLine } from '../../cli/escape.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { asCliError } from '../../import/engines.ts';
+import { refuse } from '../../import/plan-text.ts';
+import { describePlan } from '../../import/swarm/describe-plan.ts';
+import { finishImport, finishObstacles } from '../../import/swarm/finish.ts';
+import { moveToSkep } from '../../import/swarm/move.ts';
+import { findRefusals, type ImportContext, survey } from '../../import/swarm/survey.ts';
+import { SwarmClient } from '../../import/swarm/swarm-client.ts';
+import { recordOf } from '../../import/swarm/swarm-state.ts';
+import { undoImport } from '../../import/swarm/undo.ts';
+import { accept } from '../../spec/flag-reader.ts';
 
 const HELP = `
 Every machine of the Swarm must be a node of this cluster. Run the command again to continue after an interruption.
@@ -36,11 +37,9 @@ interface ImportFlags {
 }
 
 /** `swarmctl import swarm` */
-export function addImport(program: Command, terminal: Terminal): void {
+export function addImportSwarm(parent: Command, terminal: Terminal): void {
   const forward = ['plan', 'withSecrets', 'withRegistryAuth'];
-  const command = program
-    .command('import')
-    .description('Take over the services of a Docker Swarm on the same machines')
+  const command = parent
     .command('swarm')
     .description("Move a Swarm's services into this cluster, and leave their data in place")
     .option('--plan', 'Show what would move, and change nothing (dry run)')
@@ -65,7 +64,7 @@ export function addImport(program: Command, terminal: Terminal): void {
         report: (line: string): void => printLine(terminal.out, escapeLine(line)),
       };
       await (flags.undo === true ? undo : flags.finish === true ? finish : move)(context, flags);
-    });
+    }).catch((error: unknown) => Promise.reject(asCliError(error)));
   });
 }
 
@@ -103,9 +102,4 @@ async function finish(context: ImportContext, flags: ImportFlags): Promise<void>
   refuse(finishObstacles(found));
   await confirm(flags, context.terminal, 'Erase the Swarm with its secrets? The import can then no longer be undone.');
   await finishImport(context, found);
-}
-
-function refuse(obstacles: readonly string[]): void {
-  if (obstacles.length > 0)
-    throw new CliError('failed', [...obstacles.map(escapeLine), 'Nothing was changed.'].join('\n'));
 }

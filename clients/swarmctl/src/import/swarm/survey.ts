@@ -1,8 +1,8 @@
 import type { HypotheticalChange } from '@skep/contracts';
 import { fileMethods, PLAN_DEADLINE_MS } from '@skep/deploy/control';
-import type { Terminal } from '../cli/terminal.ts';
-import type { Connection } from '../client/connection.ts';
-import { listNetworks, listServices } from '../client/listing.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import type { Connection } from '../../client/connection.ts';
+import { listNetworks, listServices } from '../../client/listing.ts';
 import { type Existing, type ImportPlan, planImport } from './plan.ts';
 import type { SwarmClient } from './swarm-client.ts';
 import type { SwarmState } from './swarm-state.ts';

@@ -1,5 +1,6 @@
 import { hostnameOf, STACK_LABEL } from '@skep/objects';
-import { nodeNamer } from '../client/listing.ts';
+import { nodeNamer } from '../../client/listing.ts';
+import { section } from '../plan-text.ts';
 import type { Group, PlannedService } from './plan.ts';
 import type { Survey } from './survey.ts';
 
@@ -50,10 +51,6 @@ export function describePlan({ swarm, plan }: Survey): readonly string[] {
       ),
     ),
   ];
-}
-
-function section(title: string, lines: readonly string[]): readonly string[] {
-  return lines.length === 0 ? [] : [`${title}:`, ...[...new Set(lines)].sort().map((line) => `  ${line}`)];
 }
 
 function fateOf({ isMoved, hasEnded, footprint }: PlannedService, { overlaps }: Group): string {

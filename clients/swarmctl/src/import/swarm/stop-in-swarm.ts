@@ -3,7 +3,7 @@ import { STACK_LABEL } from '@skep/objects';
 import { copyVolume } from './anonymous-volumes.ts';
 import type { PlannedService } from './plan.ts';
 import type { ImportContext } from './survey.ts';
-import { get, waitUntil } from './swarm-client.ts';
+import { get, waitUntil } from '../engines.ts';
 import { type ImportRecord, type SwarmTask, withRecord } from './swarm-state.ts';
 
 /** The states in which a task may have a container that runs, or be about to start one. */

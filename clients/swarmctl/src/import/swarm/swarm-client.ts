@@ -1,13 +1,12 @@
 import { text } from 'node:stream/consumers';
-import { backOffMs } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import { parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
-import { CliError } from '../cli/cli-error.ts';
-import { repeat } from '../cli/repeat.ts';
-import type { Connection } from '../client/connection.ts';
-import { listNodes } from '../client/listing.ts';
-import { dialNode, RemoteEngine } from '../client/node-engine.ts';
+import { CliError } from '../../cli/cli-error.ts';
+import type { Connection } from '../../client/connection.ts';
+import { listNodes, nodeNamer } from '../../client/listing.ts';
+import type { RemoteEngine } from '../../client/node-engine.ts';
+import { get, NodeEngine, waitUntil } from '../engines.ts';
 import {
   type EngineContainer,
   isRunning,
@@ -18,12 +17,6 @@ import {
   type SwarmState,
 } from './swarm-state.ts';
 
-/** Every call opens a tunnel through a manager, so a long wait asks less and less often. */
-const POLL_FIRST_MS = 200;
-const POLL_MAX_MS = 1_000;
-/** Added to a service's stop grace period. */
-const WAIT_MS = 120_000;
-const CALL_DEADLINE_MS = 120_000;
 /** Swarm writes to a service itself, as when it releases its ports. */
 const UPDATE_ATTEMPTS_MAX = 10;
 
@@ -57,7 +50,10 @@ export class SwarmClient {
     const { nodes } = await listNodes(connection.control);
     const ready = nodes.filter(({ status }) => status.state === 'ready');
     const found = await Promise.all(
-      ready.map(async (node) => ({ node, ...(await get<EngineInfo>(engineOf(connection, node.id), '/info')).Swarm })),
+      ready.map(async (node) => ({
+        node,
+        ...(await get<EngineInfo>(new NodeEngine(connection, node.id, hostnameOf(node)), '/info')).Swarm,
+      })),
     );
     const managers = found.filter(({ ControlAvailable }) => ControlAvailable === true);
     const [manager] = managers;
@@ -81,7 +77,8 @@ export class SwarmClient {
   }
 
   engine(nodeId: string, deadlineMs?: number): RemoteEngine {
-    return engineOf(this.connection, nodeId, deadlineMs);
+    const name = nodeNamer(this.members.map(({ node }) => node))(nodeId);
+    return new NodeEngine(this.connection, nodeId, name, deadlineMs);
   }
 
   async read(): Promise<SwarmState> {
@@ -130,28 +127,4 @@ export class SwarmClient {
     const { Volumes } = await get<{ Volumes: readonly { Name: string }[] | null }>(engine, '/volumes');
     return { ...member, containers, volumes: (Volumes ?? []).map(({ Name }) => Name) };
   }
-}
-
-export function get<T>(engine: RemoteEngine, path: string): Promise<T> {
-  return engine.json<T>({ method: 'GET', path });
-}
-
-/** A check that fails is repeated too, because a node may be out of reach for a moment. */
-export async function waitUntil(what: string, check: () => Promise<boolean>, extraMs = 0): Promise<void> {
-  const pauseMs = (count: number): number => backOffMs(count, POLL_FIRST_MS, POLL_MAX_MS);
-  await repeat({ pauseMs, timeoutMs: WAIT_MS + extraMs }, async (isLate) => {
-    const outcome = await check().catch((error: unknown) => (error as Error).message);
-    if (outcome === true) return true;
-    const reason = outcome === false ? '' : ` The last attempt failed: ${outcome}`;
-    if (isLate()) throw new CliError('not-converged', `Timed out waiting for ${what}.${reason}`);
-    return undefined;
-  });
-}
-
-function engineOf(connection: Connection, nodeId: string, deadlineMs = CALL_DEADLINE_MS): RemoteEngine {
-  return new RemoteEngine(async () => {
-    const socket = await dialNode(connection, { nodeId });
-    const timer = setTimeout(() => socket.destroy(new Error('it did not answer in time')), deadlineMs).unref();
-    return socket.once('close', () => clearTimeout(timer));
-  });
 }

@@ -1,11 +1,12 @@
 import { present } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { PLAN_DEADLINE_MS, withFreshRead } from '@skep/deploy/control';
-import { deployedWithOf, emptyPlacement, TAKE_PORTS_LABEL } from '@skep/objects';
-import { CliError } from '../cli/cli-error.ts';
-import { READ } from '../client/listing.ts';
-import { readImageCredentials } from '../registry/image-flags.ts';
-import { waitForAll } from '../wait/wait.ts';
+import { deployedWithOf, TAKE_PORTS_LABEL } from '@skep/objects';
+import { CliError } from '../../cli/cli-error.ts';
+import { READ } from '../../client/listing.ts';
+import { readImageCredentials } from '../../registry/image-flags.ts';
+import { waitForAll } from '../../wait/wait.ts';
+import { createNetwork, withNodes } from '../steps.ts';
 import { holdVolume } from './anonymous-volumes.ts';
 import type { Group, PlannedService } from './plan.ts';
 import { awaitHandover, clientsFirst, setPhase, stopInSwarm } from './stop-in-swarm.ts';
@@ -47,7 +48,7 @@ async function copyNodes({ connection: { control } }: ImportContext, { swarm, pl
 async function createObjects({ connection, client, report }: ImportContext, { swarm, plan }: Survey): Promise<void> {
   for (const spec of plan.networks) {
     report(`Creating network ${spec.annotations.name}`);
-    await connection.control.createNetwork({ spec, privateEngineName: spec.attachable }, READ);
+    await createNetwork(connection, spec);
   }
   for (const spec of plan.configs) {
     report(`Creating config ${spec.annotations.name}`);
@@ -167,8 +168,5 @@ function withTakenPorts(spec: ServiceSpec, takes: boolean): ServiceSpec {
 /** Adds or removes a constraint that starts tasks where the data is, also data that no pin covers. */
 function withSameNodes(spec: ServiceSpec, { hasData, footprint }: PlannedService, adds: boolean): ServiceSpec {
   if (!hasData || footprint.replicas === undefined || footprint.nodeIds.length === 0) return spec;
-  const constraint = `node.id in (${footprint.nodeIds.join(', ')})`;
-  const placement = spec.task.placement ?? emptyPlacement();
-  const constraints = [...placement.constraints.filter((one) => one !== constraint), ...(adds ? [constraint] : [])];
-  return { ...spec, task: { ...spec.task, placement: { ...placement, constraints } } };
+  return withNodes(spec, footprint.nodeIds, adds);
 }

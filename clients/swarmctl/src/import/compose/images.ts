@@ -1,0 +1,34 @@
+// An import is no upgrade, so each service starts with the image that its container has, whatever its tag means now.
+import { listedImageName, withDefaultTag } from '@skep/objects';
+import { settingsNameOf } from '../../build/build-settings.ts';
+import { pinnedName } from '../../commands/stack/image-records.ts';
+import type { StackInput } from '../../commands/stack/stack-input.ts';
+import type { Container } from './project.ts';
+
+export interface KeptImage {
+  readonly imageId: string;
+  /** For the service's spec. */
+  readonly image: string;
+  /** What the stack must know the image by, as after a build or a push. Empty for a registry's image. */
+  readonly names: readonly string[];
+}
+
+export function keptImageOf(
+  { stack, builds, folders }: Pick<StackInput, 'stack' | 'builds' | 'folders'>,
+  { service, Image: imageId, Config, image }: Container,
+): KeptImage {
+  const build = builds.find((one) => one.service === service);
+  const name = withDefaultTag(Config.Image);
+  if (name.includes('@')) return { imageId, image: name, names: [] };
+  const digest = image?.RepoDigests?.find((one) => repositoryOf(one) === repositoryOf(name))?.split('@')[1];
+  // The containerd store gives digests to built images too, but a registry's name has a slash.
+  if (digest !== undefined && (build === undefined || name.includes('/')))
+    return { imageId, image: `${name}@${digest}`, names: [] };
+  if (build === undefined) return { imageId, image: name, names: [name] };
+  const pinned = pinnedName(build.image, imageId);
+  return { imageId, image: pinned, names: [build.image, settingsNameOf(build, stack, folders.project), pinned] };
+}
+
+function repositoryOf(reference: string): string | undefined {
+  return listedImageName(reference.replace(/@.*/, ''))?.replace(/:[^/]*$/, '');
+}

@@ -1,0 +1,88 @@
+// An import is a deploy that stops Compose's containers once everything is checked. It can be repeated from any point.
+import { deployStack, type StackRequest } from '@skep/deploy';
+import { filesIn } from '@skep/objects';
+import { warn } from '../../cli/warning.ts';
+import { listNetworks, READ } from '../../client/listing.ts';
+import { rethrowProblems, waitForApplied } from '../../commands/apply/deploy-shell.ts';
+import { StackBuilder } from '../../commands/stack/stack-builder.ts';
+import { revisionOptionsOf } from '../../commands/stack/stack-deploy.ts';
+import { readOrigin } from '../../commands/stack/stack-origin.ts';
+import { createNetwork } from '../steps.ts';
+import { copyLive, copyRest } from './folder-copy.ts';
+import { fenceNetworks, settled, stopContainers } from './old-containers.ts';
+import type { FolderCopy } from './record.ts';
+import { asImporting, type ImportContext, type Survey } from './survey.ts';
+
+/** Resolves when the stack runs. `onBegun` is called once this run, and no other, is in charge of the project. */
+export async function startStack(context: ImportContext, found: Survey, onBegun: () => void): Promise<void> {
+  const { project, records, report } = context;
+  const prepare = async (): Promise<void> => {
+    const { containers, networks, engine } = project;
+    const before = records.record;
+    const isSwitched = before?.phase === 'switched';
+    await records.write(
+      isSwitched
+        ? before
+        : {
+            ...{ version: 1, phase: 'copying', nodeId: engine.nodeId, networks, copies: found.copies },
+            containers: containers.map(({ Id: id, runs, restartPolicy }) => ({ id, runs, restartPolicy })),
+          },
+    );
+    onBegun();
+    await createObjects(context, found);
+    if (!isSwitched) {
+      for (const { source } of found.copies) report(`Copying ${source} while the project runs`);
+      await settled(found.copies.map((copy) => copyLive(engine, copy)));
+    }
+    await found.request.prepare?.();
+    report("Stopping Compose's containers. If this command is interrupted, run it again.");
+    await stopContainers(project);
+    await fenceNetworks(project);
+    if (!isSwitched) {
+      const ends = await settled(found.copies.map((copy) => copyRest(engine, copy, unwrittenDigestOf(found, copy))));
+      await records.advance({ phase: 'switched', copiedAtMs: Math.max(0, ...ends) });
+    }
+    report(`Starting the stack ${project.name}`);
+  };
+  await deploy(context, found, { ...found.request, prepare }, `Import from Docker Compose on ${project.engine.name}`);
+}
+
+/** Makes the stack what its file says. That restarts nothing, and gives later rollbacks a revision without the ties. */
+export async function untieStack(context: ImportContext, found: Survey, message: string): Promise<void> {
+  const { desired } = found.request;
+  const services = desired.services.map((one) => ({ ...one, spec: asImporting(one.spec, context.project, false) }));
+  const quiet = { ...context, waiting: { ...context.waiting, quiet: true } };
+  await deploy(quiet, found, { ...found.request, desired: { ...desired, services }, prepare: undefined }, message);
+}
+
+async function deploy(context: ImportContext, found: Survey, request: StackRequest, message: string): Promise<void> {
+  const { connection, terminal, waiting } = context;
+  const { input } = found;
+  const origin = await readOrigin({ address: connection.address, folder: input.folders.project, message }, terminal);
+  await deployStack(connection.control, request, {
+    onStep: (step) => void (step.kind === 'warning' && request.prepare && warn(terminal, step.message)),
+    wait: (applied, release) => waitForApplied(connection, applied, waiting, terminal, release),
+    revision: { ...revisionOptionsOf(connection, input, waiting, terminal), file: found.request.file, origin },
+  }).catch(rethrowProblems());
+}
+
+async function createObjects({ connection, project }: ImportContext, found: Survey): Promise<void> {
+  const { engine } = project;
+  const builder = new StackBuilder(connection, project.name);
+  for (const { imageId, names } of found.images) for (const name of names) await builder.tag(imageId, name);
+  const existing = (await listNetworks(connection.control)).map(({ spec }) => spec.annotations.name);
+  for (const spec of found.request.desired.networks) {
+    if (!existing.includes(spec.annotations.name)) await createNetwork(connection, spec);
+  }
+  for (const { volume: Name } of found.copies) {
+    const Labels = found.pairs.find(({ mount }) => mount?.source === Name)?.mount?.volume?.labels;
+    await engine.json({ method: 'POST', path: '/volumes/create', json: { Name, Labels } });
+  }
+  for (const name of found.pinned) await connection.volumePins.adoptVolume({ name, node: engine.nodeId }, READ);
+}
+
+/** For a single file that gets a pin only once a container writes to it: the digest that it has on this machine. */
+function unwrittenDigestOf({ deliveries }: Survey, { volume }: FolderCopy): string | undefined {
+  const delivery = deliveries.find(({ mount }) => mount.source === volume && mount.project.pinsOnWrite);
+  return delivery && filesIn(delivery.set)[0]?.digest;
+}
