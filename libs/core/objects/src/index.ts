@@ -452,7 +452,6 @@ export {
   isSharedFileSystem,
   isSystemPath,
   cleanPath,
-  IMPORTED_FROM_LABEL,
   KEPT_VOLUMES_LABEL,
   mapMounts,
   pathWithin,
@@ -463,7 +462,7 @@ export {
   withDeferredPins,
   withKeptProjectMounts,
 } from './projects/project-mounts.ts';
-export { COMPOSE_LABELS } from './projects/compose-labels.ts';
+export { COMPOSE_LABELS, IMPORTED_FROM_LABEL, importedIdOf } from './projects/compose-labels.ts';
 export {
   type FileSet,
   filePathsIn,

@@ -3,6 +3,7 @@ import type { LogDriver, Task } from '@skep/contracts';
 import {
   anonymousVolumeWarning,
   fullTaskName,
+  importedIdOf,
   KEPT_VOLUMES_LABEL,
   type PredefinedNetwork,
   predefinedNetworkOf,
@@ -107,7 +108,7 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
   const known = await withKnownVolumes(parts, asked, signals.step);
   const planned = parts.hooks?.mounts ? await parts.hooks.mounts.beforeCreate(task, known, signals.step) : known;
   const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned, task);
-  const hasRun = parts.hasRun(task.replacesTaskId);
+  const hasRun = parts.hasRun(task.replacesTaskId) || Boolean(importedIdOf(task));
   return await parts.changes.hold(signals.step, async () => {
     // A new order does not cancel this call: the engine would still create the container, without telling its ID.
     return await parts.engine.createContainer({ ...creation, ...(hasRun && { hasRunBefore: true }) }, signals.process);

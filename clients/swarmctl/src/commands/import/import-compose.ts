@@ -155,7 +155,7 @@ async function undo(context: ImportContext, flags: ImportFlags): Promise<void> {
   const losesWrites = records.record?.phase === 'returned' || (!withData && hasNewerVolumes(records.record));
   const missing = losesWrites ? await describeMissingWrites(context) : [];
   missing.forEach(report);
-  if (missing.length > 0) report('To bring that along, use --undo --with-data.');
+  if (missing.length > 0 && hasNewerVolumes(records.record)) report('To bring that along, use --undo --with-data.');
   const question = `Remove the stack ${project.name}, and start its old containers with their images and settings?`;
   await confirm(flags, terminal, question);
   await goBack(context, withData);

@@ -1,7 +1,7 @@
 // Which volumes go with a stack, and what is said of them when it is removed.
 import type { LocalVolume, Volume } from '@skep/contracts';
 import { stackOf } from '@skep/deploy';
-import { formatCompactBytes, hostPathOf, isExternalVolume, STACK_LABEL } from '@skep/objects';
+import { COMPOSE_LABELS, formatCompactBytes, hostPathOf, isExternalVolume, STACK_LABEL } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { forEachObject } from '../../cli/each-object.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -42,7 +42,8 @@ export async function readStackVolumes(
       .flatMap(({ task }) =>
         task.container.mounts.filter(({ source }) => source === name).map((one) => ({ task, one })),
       );
-    return labels[STACK_LABEL] === stack && !uses.some(({ task, one }) => isExternalVolume(task, one));
+    const creator = labels[STACK_LABEL] ?? labels[COMPOSE_LABELS.project];
+    return creator === stack && !uses.some(({ task, one }) => isExternalVolume(task, one));
   };
   const used = volumes.filter(({ stack }) => stacks.includes(stack));
   return {

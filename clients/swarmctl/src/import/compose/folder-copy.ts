@@ -33,6 +33,7 @@ measure /volumes; echo $room $kind $(size /old "$@") $(size "/volumes/$volume")`
  * change a file's size or time. So a pass can be repeated from any point, and reads no file twice.
  */
 const PASS = `
+rm -f /volume/${FILL_RECORD_NAME}
 since=$(cat "$mark" 2>/dev/null || true); now=${NEW_MARK}; sync -f /old
 if [ -d /old ]; then
   mkdir -p "$new"; cd /old

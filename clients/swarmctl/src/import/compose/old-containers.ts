@@ -33,7 +33,7 @@ export async function fenceNetworks({ engine, networks }: ComposeProject): Promi
   await Promise.all(networks.map(fence));
 }
 
-/** Undoes both, from any point, and starts the containers that ran. Throws CliError unless they run. */
+/** Undoes both, from any point, and starts the containers that ran. Throws CliError if one of them fails. */
 export async function restoreContainers({ engine, containers, networks }: ComposeProject): Promise<void> {
   for (const network of networks) await restoreNetwork(engine, network, containers);
   for (const { Id, restartPolicy } of containers) await setRestartPolicy(engine, Id, restartPolicy);
@@ -53,8 +53,8 @@ export async function restoreContainers({ engine, containers, networks }: Compos
     },
   );
   for (const one of running) {
-    const { Running, Restarting } = await stateOf(one);
-    if (Running && !Restarting) continue;
+    const { Restarting, ExitCode } = await stateOf(one);
+    if (!Restarting && ExitCode === 0) continue;
     throw new CliError('not-converged', `${one.name} has exited. See "docker logs ${one.name}" on ${engine.name}.`);
   }
 }

@@ -139,10 +139,11 @@ async function readContainer(
   record: ImportRecord | undefined,
 ): Promise<Container> {
   const json = await get<ContainerJson>(engine, `/containers/${id}/json`);
-  const before = record?.containers.find((one) => one.id === id);
+  const name = json.Name.slice(1);
+  const before = record?.containers.find((one) => one.name === name);
   return {
     ...json,
-    name: json.Name.slice(1),
+    name,
     service: `${project}_${json.Config.Labels[COMPOSE_LABELS.service]}`.replaceAll('.', '-'),
     runs: json.State.Running || before?.runs === true,
     restartPolicy: before?.restartPolicy ?? json.HostConfig.RestartPolicy,

@@ -40,7 +40,8 @@ export interface ImportRecord {
   readonly version: 1;
   readonly phase: Phase;
   readonly nodeId: string;
-  readonly containers: readonly { readonly id: string; readonly runs: boolean; readonly restartPolicy: object }[];
+  /** By name, because a stray "docker compose up" can replace one, although it cannot start it. */
+  readonly containers: readonly { readonly name: string; readonly runs: boolean; readonly restartPolicy: object }[];
   readonly networks: readonly OldNetwork[];
   readonly copies: readonly FolderCopy[];
   /** When the last pass of the copies ended, by the node's clock. */

@@ -25,7 +25,7 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
         ? before
         : {
             ...{ version: 1, phase: 'copying', nodeId: engine.nodeId, networks, copies: found.copies },
-            containers: containers.map(({ Id: id, runs, restartPolicy }) => ({ id, runs, restartPolicy })),
+            containers: containers.map(({ name, runs, restartPolicy }) => ({ name, runs, restartPolicy })),
           },
     );
     onBegun();

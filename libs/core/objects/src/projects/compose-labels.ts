@@ -1,3 +1,5 @@
+import type { Task } from '@skep/contracts';
+
 /** What Docker Compose puts on a project's containers and networks. */
 export const COMPOSE_LABELS = {
   project: 'com.docker.compose.project',
@@ -11,3 +13,14 @@ export const COMPOSE_LABELS = {
   /** The network's key in the file. */
   network: 'com.docker.compose.network',
 } as const;
+
+/**
+ * On a service: the IDs of Docker Compose's containers, by slot and separated by spaces. A slot's first task takes over
+ * that container's anonymous volumes.
+ */
+export const IMPORTED_FROM_LABEL = 'com.skep.imported-from';
+
+/** The container that the task's slot had under Docker Compose, while an import is under way. */
+export function importedIdOf({ serviceLabels, slot }: Task): string | undefined {
+  return serviceLabels?.items[IMPORTED_FROM_LABEL]?.split(' ')[Math.max(slot, 1) - 1];
+}

@@ -11,12 +11,6 @@ export const PROJECT_PATH_LABEL = 'com.skep.path';
 /** On a container: the anonymous volumes that it has taken over, separated by spaces. */
 export const KEPT_VOLUMES_LABEL = 'com.skep.kept-volumes';
 
-/**
- * On a service: the IDs of Docker Compose's containers, by slot and separated by spaces. A slot's first task takes over
- * that container's anonymous volumes.
- */
-export const IMPORTED_FROM_LABEL = 'com.skep.imported-from';
-
 /** The largest file that is pinned only when it is written. Its worker reads it every second. */
 export const WATCHED_BYTES_MAX = 1024 * 1024;
 

@@ -61,11 +61,14 @@ function pinWrittenFiles(view: StoreView, { spec }: Service): readonly Change[] 
 
 function pinInUse(view: StoreView, service: Service, name: string, nodeId: string): Change | undefined {
   const pin = view.get('pin', name);
+  const stack = service.spec.annotations.labels[STACK_LABEL];
   if (pin?.hostname !== undefined && !isOneOfFormerReplicas(view, pin, nodeId)) {
-    return pin.nodeId === nodeId && pin.created !== true ? writeOf('pin', { ...pin, created: true }) : undefined;
+    // A volume that was adopted before it had a user belongs to no stack yet, and would be in no stack's backup.
+    const lacksStack = pin.stack === undefined && stack !== undefined && pin.operation === undefined;
+    if (pin.nodeId !== nodeId || (pin.created === true && !lacksStack)) return undefined;
+    return writeOf('pin', { ...pin, created: true, ...(lacksStack && { stack }) });
   }
   if (pin?.operation !== undefined || lastUserOf(view, name)?.task.nodeId !== nodeId) return undefined;
-  const stack = service.spec.annotations.labels[STACK_LABEL];
   return writeOf('pin', firstPinAt(view, name, nodeId, { created: true, stack }));
 }
 

@@ -3,14 +3,7 @@ import { posix } from 'node:path';
 import { messageOf } from '@skep/base';
 import type { ImageCopiesMethods, Mount, Task, VolumeToFill } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import {
-  cleanPath,
-  IMPORTED_FROM_LABEL,
-  isTerminal,
-  KEPT_VOLUMES_LABEL,
-  localVolumesOf,
-  positionOfTask,
-} from '@skep/objects';
+import { cleanPath, importedIdOf, isTerminal, KEPT_VOLUMES_LABEL, localVolumesOf, positionOfTask } from '@skep/objects';
 import {
   type ContainerCreation,
   type ContainerEngine,
@@ -123,11 +116,6 @@ function earlierTasksOf({ tasks }: AnonymousVolumeDependencies, task: Task): rea
   const isOfSlot = ({ id, serviceId, slot }: Task): boolean =>
     id !== task.id && serviceId === task.serviceId && slot === task.slot;
   return task.keepsAnonymousVolumes === true ? tasks().filter(isOfSlot) : [];
-}
-
-/** The container that the task's slot had under Docker Compose, while an import is under way. */
-function importedIdOf({ serviceLabels, slot }: Task): string | undefined {
-  return serviceLabels?.items[IMPORTED_FROM_LABEL]?.split(' ')[Math.max(slot, 1) - 1];
 }
 
 /** The slot's containers on this node, from the one that ran last. A failed `start-first` update leaves a newer one. */
