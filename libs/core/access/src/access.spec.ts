@@ -1,4 +1,4 @@
-import { differenceOf, formerVersions, STACK_LABEL, TAKE_PORTS_LABEL } from '@skep/objects';
+import { differenceOf, formerVersions, IMPORTED_FROM_LABEL, STACK_LABEL, TAKE_PORTS_LABEL } from '@skep/objects';
 import { aCluster, aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
@@ -325,6 +325,16 @@ describe("another program's port", () => {
     expect(denialOf(operator, taking('true', [80], 'b'), taking('true', [80]))).toBeUndefined();
     expect(denialOf(operator, taking('false', [80]), taking('true', [80]))).toBeUndefined();
   });
+});
+
+it("lets only an admin give a service another container's anonymous volumes", () => {
+  const importing = (id) => {
+    const { spec, ...rest } = service('shop', {});
+    const labels = { ...spec.annotations.labels, [IMPORTED_FROM_LABEL]: id };
+    return { ...rest, spec: { ...spec, annotations: { ...spec.annotations, labels } } };
+  };
+  expect(denialOf(operator, importing('other'), importing('own'))).toContain(IMPORTED_FROM_LABEL);
+  expect(denialOf(admin, importing('other'))).toBeUndefined();
 });
 
 describe("a volume's owner", () => {

@@ -22,7 +22,8 @@ services:${DB_SERVICE.replace('pgdata:', './db:').replace(/ +restart_policy.*\n/
     ports: ["80:80"]
     environment: { KEY: "\${KEY}" }
     secrets: [token]
-    volumes: [uploads:/uploads, /scratch, ./site:/site:ro, ./acme.json:/acme.json, ./web.ini:/web.ini, ${PROGRAM_MOUNTS}]
+    volumes: [uploads:/uploads, /scratch, ./site:/site:ro, ./acme.json:/acme.json, ./web.ini:/web.ini,
+              ${PROGRAM_MOUNTS}]
     depends_on: { db: { condition: service_healthy } }
     ${QUICK}
   check:

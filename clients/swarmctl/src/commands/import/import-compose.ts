@@ -34,6 +34,8 @@ Examples:
   swarmctl import compose -c compose.yml -c production.yml shop
   swarmctl import compose --undo --with-data`;
 
+const INCOMPLETE =
+  'The import is incomplete. Run the command again to continue, or with --undo --with-data to go back.';
 const WEB_PORTS = [80, 443];
 
 interface ImportFlags extends ComposeFlags, RequestFlags {
@@ -90,7 +92,7 @@ export function addImportCompose(parent: Command, terminal: Terminal): void {
 async function isImported({ control }: Connection, { record }: RecordStore, stack: string): Promise<boolean> {
   const services = await listServices(control, { stack });
   if (record?.phase === 'returning' || record?.phase === 'returned')
-    refuse([`${stack} is on its way back to Compose. Run the command with --undo first.`]);
+    refuse([`${stack} is on its way back to Compose. Run the command with --undo to finish that.`]);
   if (record === undefined && services.length > 0)
     refuse([`A stack ${stack} exists already. If it is not needed, remove it with "swarmctl stack rm ${stack}".`]);
   // Any deploy removes the label, also one by a user who did not repeat an interrupted import.
@@ -109,8 +111,7 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
     ...found.obstacles,
     ...(found.differences.length > 0 && !flags.acceptDifferences ? [differs] : []),
   ];
-  const incomplete = 'The import is incomplete. Run the command again to continue, or with --undo to go back.';
-  if (records.record !== undefined && obstacles.length > 0) warn(terminal, incomplete);
+  if (records.record !== undefined && obstacles.length > 0) warn(terminal, INCOMPLETE);
   refuse(obstacles);
   if (flags.plan === true) return;
   await confirm(flags, terminal, `Stop these containers, and start the stack ${project.name}?`);
@@ -121,12 +122,12 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
     printLine(terminal.err, `The import has failed. Going back to Compose.`);
     const outcome = await goBack(context, true).then(
       () => `Compose runs ${project.name} again, with all of its data.`,
-      (cause: unknown) => `Going back has failed too: ${messageOf(cause)}\nRun the command with --undo --with-data.`,
+      (cause: unknown) => `Going back has failed too: ${messageOf(cause)}\n${INCOMPLETE}`,
     );
     throw new CliError(code, `${message}\n${outcome}`, { cause: error });
   });
   await untieStack(context, found, flags.message ?? 'End of the import').catch((error: unknown) => {
-    warn(terminal, incomplete);
+    warn(terminal, INCOMPLETE);
     throw error;
   });
   await records.advance({ phase: 'done' });

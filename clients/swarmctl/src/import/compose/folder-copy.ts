@@ -37,7 +37,8 @@ rm -f /volume/${FILL_RECORD_NAME}
 since=$(cat "$mark" 2>/dev/null || true); now=${NEW_MARK}; sync -f /old
 if [ -d /old ]; then
   mkdir -p "$new"; cd /old
-  find . -ignore_readdir_race -type f -newerct "@\${since:-0}" -print0 | (cd "$new"; xargs -0r rm -f 2>/dev/null || true)
+  find . -ignore_readdir_race -type f -newerct "@\${since:-0}" -print0 |
+    (cd "$new"; xargs -0r rm -f 2>/dev/null || true)
   echo $now >"$mark"; set -- "$@" --delete /old/ "$new/"
 else
   mkdir -p "$(dirname "$new")"; rm -f "$new"; set -- "$@" /old "$new"

@@ -82,7 +82,8 @@ function describeRemoved({ project: { name, engine, networks }, records }: Impor
   const unfence = networks.length === 0 ? '' : `"docker network rm ${networks.map(({ Name }) => Name).join(' ')}" and `;
   return (
     `Compose's containers have been removed. To go back by hand, run "swarmctl stack rm ${name}" and "swarmctl ` +
-    `config rm ${records.name}", and then ${unfence}"docker compose up -d" on ${engine.name}.`
+    `config rm ${records.name}", and then ${unfence}"docker compose up -d" on ${engine.name}. ` +
+    'The old folders lack what the stack has written, so copy the volumes into them first.'
   );
 }
 

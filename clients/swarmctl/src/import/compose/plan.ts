@@ -97,6 +97,8 @@ function serviceDifferences(project: ProjectFacts, spec: ServiceSpec): readonly 
     stopped !== undefined &&
       `${stopped.name} has exited with ${stopped.State.ExitCode}, and the stack starts it` +
         (isServer ? '. If it is meant to end, give it restart: "no"' : ''),
+    first.Mounts.some(({ Source }) => Source.endsWith('/docker.sock')) &&
+      'it mounts the Docker socket, where tasks have other names and networks. A proxy that reads labels needs changes',
     !isFenced &&
       sharesData &&
       'it has no network of the project, so nothing keeps "docker compose up" from starting a second one on its data',
@@ -118,7 +120,7 @@ function containerObstacle(
   const test = spec.task.container.health?.test ?? [];
   const hasSameCheck = test.length === 0 || deepEqual(test, Config.Healthcheck?.Test);
   if (!State.Running || State.Health?.Status !== 'unhealthy' || !hasSameCheck) return undefined;
-  return `${name} is unhealthy, and Skep lets only healthy tasks serve. Correct or disable its health check in this file.`;
+  return `${name} is unhealthy, and only healthy tasks serve. Correct or disable its health check in this file.`;
 }
 
 function otherObstacle(other: ListedContainer, project: ProjectFacts): string | undefined {
@@ -178,7 +180,8 @@ export function dataObstacles(
       ),
     ...(needed > room
       ? [
-          `The folders need ${formatBytes(needed)}, and ${engine.name} has ${formatBytes(room)} to spare. Free space there.`,
+          `The folders need ${formatBytes(needed)}, and ${engine.name} has ${formatBytes(room)} to spare. ` +
+            'Free some space there.',
         ]
       : []),
     ...volumes.flatMap(({ name, nodeId, hostname }) => {
@@ -218,11 +221,11 @@ export function describePlan(
     ([{ source, volume }, { sizeBytes }]) => `${source} (${formatBytes(sizeBytes)}) is copied to the volume ${volume}`,
   );
   const ports = specs.flatMap((spec) =>
-    portsOf(spec).map((port) =>
-      /(^|:)any:/.test(port)
-        ? `${port} of ${spec.annotations.name} gets another number`
-        : `${port} goes to ${spec.annotations.name}`,
-    ),
+    portsOf(spec).map((port, at) => {
+      const { publishedPort, publishMode } = spec.endpoint?.ports[at] ?? {};
+      const place = publishMode === 'host' ? "on its tasks' nodes" : 'on every node';
+      return `${port} goes to ${spec.annotations.name}, ${place}${publishedPort ? '' : ', with another number'}`;
+    }),
   );
   return [
     `Project ${project.name} in ${project.folder} on ${project.engine.name}`,

@@ -116,6 +116,7 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     ['a file that becomes a folder', { a: '1' }, {}, { 'a/b': '2' }, { 'a/b': '2' }, []],
     ['a folder with data that becomes a file', { 'a/b': '1' }, { 'a/c': 'own' }, { a: '2' }, { 'a/c': 'own' }, ['a']],
     ['files for a volume with data', undefined, { a: 'own' }, { b: '2' }, { a: 'own' }, ['b']],
+    ['an empty file for one with data', undefined, { a: 'own' }, { a: '' }, { a: 'own' }, []],
     ['files for an empty volume', undefined, {}, { a: '2', 'b.db': '2' }, { a: '2' }, ['b.db']],
     [
       'a database',
