@@ -1,5 +1,12 @@
-import { differenceOf, formerVersions, IMPORTED_FROM_LABEL, STACK_LABEL, TAKE_PORTS_LABEL } from '@skep/objects';
-import { aCluster, aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
+import {
+  differenceOf,
+  formerVersions,
+  IMPORT_RECORD_LABEL,
+  IMPORTED_FROM_LABEL,
+  STACK_LABEL,
+  TAKE_PORTS_LABEL,
+} from '@skep/objects';
+import { aCluster, aConfig, aNetwork, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import {
@@ -335,6 +342,14 @@ it("lets only an admin give a service another container's anonymous volumes", ()
   };
   expect(denialOf(operator, importing('other'), importing('own'))).toContain(IMPORTED_FROM_LABEL);
   expect(denialOf(admin, importing('other'))).toBeUndefined();
+});
+
+it('lets only an admin write the record of an import', () => {
+  const object = aConfig({
+    spec: { annotations: { name: 'shop.compose-import', labels: { [IMPORT_RECORD_LABEL]: '{}' } } },
+  });
+  const change = { preconditions: [], actions: [{ action: 'create', kind: 'config', object }] };
+  expect(computeChangeDenial(new Store(), operator, change)).toContain('record of an import');
 });
 
 describe("a volume's owner", () => {

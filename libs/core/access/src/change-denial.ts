@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Route, Service, ServiceSpec, Volume } from '@skep/contracts';
+import type { Config, Route, Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
   CONTAINER_NAME_LABEL,
@@ -8,6 +8,7 @@ import {
   formerVersions,
   hostsOverlap,
   imageNameFor,
+  IMPORT_RECORD_LABEL,
   IMPORTED_FROM_LABEL,
   isArchiveFile,
   isBackupSecret,
@@ -111,8 +112,11 @@ function actionDenial(question: Question, action: StoreAction): string | undefin
   const { kind } = action;
   const before = view.get(kind, action.action === 'remove' ? action.id : action.object.id);
   const versions = [before, action.action === 'remove' ? undefined : action.object].filter((one) => one !== undefined);
+  const isImport =
+    kind === 'config' && versions.some((one) => IMPORT_RECORD_LABEL in (one as Config).spec.annotations.labels);
   const denial =
     roleDenial(principal, OPERATOR_KINDS.includes(kind) ? 'operator' : 'admin', `Changing a ${kind}`) ??
+    (isImport ? roleDenial(principal, 'admin', 'Changing the record of an import') : undefined) ??
     firstOf(versions, (object) => objectDenial(view, principal, { kind, object } as StoredObject));
   if (denial !== undefined || action.action === 'remove' || RECORD_KINDS.includes(kind)) return denial;
   const isNamedAnew = before === undefined || nameOf({ kind, object: before } as StoredObject) !== nameOf(action);

@@ -462,7 +462,7 @@ export {
   withDeferredPins,
   withKeptProjectMounts,
 } from './projects/project-mounts.ts';
-export { COMPOSE_LABELS, IMPORTED_FROM_LABEL, importedIdOf } from './projects/compose-labels.ts';
+export { COMPOSE_LABELS, IMPORT_RECORD_LABEL, IMPORTED_FROM_LABEL, importedIdOf } from './projects/compose-labels.ts';
 export {
   type FileSet,
   filePathsIn,

@@ -128,8 +128,8 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     expect(stdout.split('Differences:\n')[1]).toBe(
       '  shop_check: the variable KEY differs\n' +
         '  shop_web: the secret at /run/secrets/token differs\n' +
-        '  shop_web: the server does not have the same ./site/index.html\n' +
-        '  shop_web: the variable KEY differs\n',
+        '  shop_web: the variable KEY differs\n' +
+        '  shop_web: these files differ, or only one side has them: ./site/index.html\n',
     );
     expect(stdout + stderr).not.toMatch(/production|development| token/);
     expect(await running()).toEqual(['shop-check', 'shop-db', 'shop-web']);
@@ -140,12 +140,16 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     const importing = laptop('$S import compose --yes --accept-differences');
     await fixture.running('shop_web', 1);
     await untilWritten();
+    write('server', { 'db/dump [1].sql': 'from cron', 'db/notes': 'by hand' });
+    await laptop("$S exec db sh -c 'echo by the stack >/data/notes'");
     await inWeb('touch /uploads/go');
     expect(await importing).toMatchObject({ code: 3, stderr: expect.stringContaining('Compose runs shop again') });
     await expectAllWrites();
     expect(await running()).toEqual(['shop-db', 'shop-web']);
     const policy = await onServer('$DOCKER inspect -f {{.HostConfig.RestartPolicy.Name}} shop-db-1');
     expect(policy.stdout).toBe('always\n');
+    const kept = await onServer('cat db/dump* db/notes.before-undo db/notes');
+    expect(kept.stdout).toBe('from cronby handby the stack\n');
   });
 
   it('continues after an interruption, with every write, owner and mode', async () => {
@@ -184,6 +188,13 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
       expect(await running()).toEqual(['shop_db', 'shop_web']);
     },
   );
+
+  it('is not undone while the old containers would lack a folder', async () => {
+    await onServer('mv db elsewhere');
+    const refused = await laptop('$S import compose --undo --yes');
+    await onServer('mv elsewhere db');
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('no longer has') });
+  });
 
   it('is undone, says which writes the old folders lack, and does not overwrite those', async () => {
     await laptop('$S exec db touch /data/after-the-import');

@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
-import { IMPORTED_FROM_LABEL } from '@skep/objects';
-import { type Command, Option } from 'commander';
+import { IMPORTED_FROM_LABEL, isProxyPort } from '@skep/objects';
+import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { confirm } from '../../cli/confirm.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -9,7 +9,13 @@ import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listServices } from '../../client/listing.ts';
-import { describeMissingWrites, findUndoObstacles, goBack, hasNewerVolumes } from '../../import/compose/go-back.ts';
+import {
+  areRemoved,
+  describeMissingWrites,
+  findUndoObstacles,
+  goBack,
+  hasNewerVolumes,
+} from '../../import/compose/go-back.ts';
 import { findProject } from '../../import/compose/project.ts';
 import { RecordStore } from '../../import/compose/record.ts';
 import { type ImportContext, type Survey, survey } from '../../import/compose/survey.ts';
@@ -17,6 +23,7 @@ import { startStack, untieStack } from '../../import/compose/take-over.ts';
 import { asCliError } from '../../import/engines.ts';
 import { refuse, section } from '../../import/plan-text.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
+import { NotConverged } from '../../wait/not-converged.ts';
 import { readProgressFlags } from '../../wait/wait.ts';
 import { addComposeFlags, type ComposeFlags, readStack, type StackInput } from '../stack/stack-input.ts';
 import { findProjectName } from '../stack/stack-project.ts';
@@ -36,7 +43,6 @@ Examples:
 
 const INCOMPLETE =
   'The import is incomplete. Run the command again to continue, or with --undo --with-data to go back.';
-const WEB_PORTS = [80, 443];
 
 interface ImportFlags extends ComposeFlags, RequestFlags {
   readonly plan?: boolean;
@@ -57,8 +63,8 @@ export function addImportCompose(parent: Command, terminal: Terminal): void {
   addComposeFlags(command)
     .option('--plan', 'Show what would be done, and change nothing (dry run)')
     .option('--accept-differences', 'Go on although the running project differs from your copy')
-    .addOption(new Option('--undo', 'Remove the stack, and start the old containers again').conflicts('plan'))
-    .option('--with-data', "With --undo: overwrite the old folders with their volumes' present data")
+    .option('--undo', 'Remove the stack, and start the old containers again')
+    .option('--with-data', "With --undo: copy the stack's changes into the old folders")
     .option('--build', 'Build the images of services that the server does not have')
     .option('-m, --message <text>', 'Note to record with the revision, beside the Git commit')
     .option('-q, --quiet', 'Suppress progress output')
@@ -118,6 +124,9 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
   let hasBegun = false as boolean;
   await startStack(context, found, () => (hasBegun = true)).catch(async (error: unknown) => {
     if (!hasBegun) throw error;
+    // The stack is still starting, as after Ctrl-C.
+    if (error instanceof NotConverged && error.verdict === 'progressing')
+      throw new CliError(error.code, `${error.message}\n${INCOMPLETE}`, { cause: error });
     const { code, message } = asCliError(error);
     printLine(terminal.err, `The import has failed. Going back to Compose.`);
     const outcome = await goBack(context, true).then(
@@ -137,7 +146,7 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
 
 function describeResult({ project: { name, engine } }: ImportContext, { copies, request }: Survey): readonly string[] {
   const ports = request.desired.services.flatMap(({ spec }) => spec.endpoint?.ports ?? []);
-  const web = WEB_PORTS.filter((port) => ports.some(({ publishedPort }) => publishedPort === port));
+  const web = [...new Set(ports.filter(isProxyPort).map(({ publishedPort }) => publishedPort))];
   return [
     `Skep runs ${name}. From now on, deploy with "swarmctl stack deploy". To go back, run this command with --undo.`,
     copies.length > 0 &&
@@ -156,10 +165,21 @@ async function undo(context: ImportContext, flags: ImportFlags): Promise<void> {
   const losesWrites = records.record?.phase === 'returned' || (!withData && hasNewerVolumes(records.record));
   const missing = losesWrites ? await describeMissingWrites(context) : [];
   missing.forEach(report);
-  if (missing.length > 0 && hasNewerVolumes(records.record)) report('To bring that along, use --undo --with-data.');
-  const question = `Remove the stack ${project.name}, and start its old containers with their images and settings?`;
-  await confirm(flags, terminal, question);
+  const { name, engine, folder } = project;
+  const isManual = areRemoved(context);
+  if (isManual) report("Compose's containers have been removed. New ones will have empty anonymous volumes.");
+  const isOpen = flags.plan === true || flags.yes !== true;
+  if (isOpen && missing.length > 0 && hasNewerVolumes(records.record)) report('--with-data brings that along.');
+  if (flags.plan === true) return report(`The import of ${name} can be undone.`);
+  const start = isManual ? 'leave its start to you' : 'start its old containers with their images and settings';
+  await confirm(flags, terminal, `Remove the stack ${name}, and ${start}?`);
   await goBack(context, withData);
-  const rest = missing.length > 0 ? ' What its folders lack stays in those volumes.' : '';
-  report(`Compose runs ${project.name} again.${rest}`);
+  if (missing.length > 0)
+    report(`Those volumes stay. On ${engine.name}, "docker volume inspect" shows where they are.`);
+  if (isManual)
+    throw new CliError(
+      'not-converged',
+      escapeLine(`To start ${name}, run "docker compose up -d" in ${folder} on ${engine.name}.`),
+    );
+  report(`Compose runs ${name} again.`);
 }

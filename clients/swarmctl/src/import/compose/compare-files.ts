@@ -63,10 +63,11 @@ export async function compareDeliveries(project: ComposeProject, plan: MountPlan
     const differing = findDifferingFiles(set, found, isSent).filter((name) => !isWithinAny(hidden, name));
     if (differing.length === 0) return [];
     const names = namePaths(differing, folderOfVolume(mount));
-    if (isSent) return [`${services[0]}: the server does not have the same ${names}`];
+    const text = `${services[0]}: these files differ, or only one side has them: ${names}`;
+    if (isSent) return [text];
     const rest = without(set, new Set(differing));
     plan.revise(delivery, rest, rest.entries.length === 0 ? '' : idOfSet(rest));
-    return [`${services[0]}: the server does not have the same ${names}. That mount is writable, so it stays as it is`];
+    return [`${text}. That mount is writable, so the server's stay`];
   };
   return (await Promise.all([...plan.deliveries].map(compare))).flat();
 }

@@ -14,7 +14,8 @@ export function findDifferences(spec: ServiceSpec, image: string | undefined, ol
     ...(hasEntrypoint || container.args.length > 0 ? container.args : (defaults.Cmd ?? [])),
   ];
   const oldCommand = [...(Config.Entrypoint ?? []), ...(Config.Cmd ?? [])];
-  const [ports, oldPorts] = [portsOf(spec), oldPortsOf(old)];
+  const ports = (spec.endpoint?.ports ?? []).map(resolvePort).map(portText);
+  const oldPorts = oldPortsOf(old).map(portText);
   const added = container.mounts.filter(
     ({ type, target }) =>
       type !== 'tmpfs' && old.Mounts.every((one) => pathWithin(one.Destination, target) === undefined),
@@ -53,20 +54,17 @@ function variableDifferences(
     });
 }
 
-function portText(address: string | undefined, published: number, target: string): string {
-  const host = [undefined, '', '0.0.0.0', '::'].includes(address) ? '' : `${address}:`;
-  return `${host}${published || 'any'}:${target}`;
+type Port = Pick<ReturnType<typeof resolvePort>, 'hostAddress' | 'publishedPort' | 'targetPort' | 'protocol'>;
+
+export function portText({ hostAddress = '', publishedPort, targetPort, protocol }: Port): string {
+  const host = ['', '0.0.0.0', '::'].includes(hostAddress) ? '' : `${hostAddress}:`;
+  return `${host}${publishedPort || 'any'}:${targetPort}/${protocol}`;
 }
 
-/** As ADDRESS:PUBLISHED:TARGET/PROTOCOL. */
-export function portsOf({ endpoint }: ServiceSpec): readonly string[] {
-  return (endpoint?.ports ?? [])
-    .map(resolvePort)
-    .map((one) => portText(one.hostAddress, one.publishedPort, `${one.targetPort}/${one.protocol}`));
-}
-
-function oldPortsOf({ HostConfig }: Container): readonly string[] {
-  return Object.entries(HostConfig.PortBindings ?? {}).flatMap(([target, bindings]) =>
-    (bindings ?? []).map(({ HostIp, HostPort }) => portText(HostIp, Number(HostPort), target)),
-  );
+export function oldPortsOf({ HostConfig }: Container): readonly Port[] {
+  return Object.entries(HostConfig.PortBindings ?? {}).flatMap(([target, bindings]) => {
+    const [number, protocol] = target.split('/') as [string, Port['protocol']];
+    const port = { targetPort: Number(number), protocol };
+    return (bindings ?? []).map((one) => ({ ...port, hostAddress: one.HostIp, publishedPort: Number(one.HostPort) }));
+  });
 }

@@ -21,6 +21,7 @@ import { get, type NodeEngine } from '../engines.ts';
 import type { FolderCopy } from './record.ts';
 
 const LISTED_MAX = 10_000;
+const KEPT_SUFFIX = '.before-undo';
 
 /** Prints the room beside the engine's volumes, the source's kind and size, and the size of its copy so far. */
 const MEASURE = `${MEASURE_ROOM}
@@ -51,15 +52,24 @@ const FINAL_PASS = `${PASS}
 [ -z "$sent" ] || [ "$(sha256sum <"$new")" != "$sent  -" ] || rm "$new"
 rm -f "$mark"; sync -f /volume; date +%s%3N`;
 
-/** A single file is a mount point here, and so keeps its inode. */
+/**
+ * Somebody may have used the old folder meanwhile, as for a dump or a "git pull". What only they have changed stays.
+ * If the stack has changed it too, their version gets a second name. A single file is a mount point here.
+ */
 const COPY_BACK = `
-if [ -d /old ]; then rsync "$@" --delete "$new/" /old/
-elif [ -f "$new" ] && ! cmp -s "$new" /old; then cat "$new" >/old; fi
+keep() { [ -z "$(find "$1" -type f -newermt "@$since")" ] || cmp -s "$1" "$2" || cp -a "$1" "$3${KEPT_SUFFIX}"; }
+changed() { find "$1" ! -type d -newerct "@$since" -printf '/%P\\0' | sort -z; }
+if [ -d /old ]; then
+  changed /old >/tmp/old; changed "$new" >/tmp/new
+  comm -z12 /tmp/old /tmp/new | tr '\\0' '\\n' | while IFS= read -r one; do keep "/old$one" "$new$one" "/old$one"; done
+  comm -z23 /tmp/old /tmp/new | sed -z '/[[*?]/s/[[*?\\\\]/\\\\&/g' >/tmp/spared
+  rsync "$@" --from0 --exclude-from=/tmp/spared --exclude='*${KEPT_SUFFIX}' --delete "$new/" /old/
+elif [ -f "$new" ] && ! cmp -s "$new" /old; then keep /old "$new" "/beside/$name"; cat "$new" >/old; fi
 sync -f /old`;
 
 /** A folder counts as changed when it gains or loses an entry. */
 const LIST_CHANGES = `
-find "$new" -mindepth $depth -name '${FILL_RECORD_NAME}*' -prune -o -newerct "@$since" -printf '%P\\0' |
+find "$new" -mindepth $depth -name '${FILL_RECORD_NAME}*' -prune -o -newermt "@$since" -printf '%P\\0' |
   head -zn ${LISTED_MAX}`;
 
 export interface Measurement {
@@ -98,13 +108,25 @@ export async function copyRest(engine: NodeEngine, copy: FolderCopy, sentDigest 
   return Number(await run(engine, copy, FINAL_PASS, { writes: 'volume', environment: { sent: sentDigest } }));
 }
 
-export async function copyBack(engine: NodeEngine, copy: FolderCopy): Promise<void> {
-  await run(engine, copy, COPY_BACK, { writes: 'old' });
+/** `copiedAtMs` is the time of `copyRest`. */
+export async function copyBack(engine: NodeEngine, copy: FolderCopy, copiedAtMs: number): Promise<void> {
+  const { dir, base: name } = posix.parse(copy.source);
+  const places = [
+    { source: copy.source, target: '/old' },
+    ...(copy.isFile ? [{ source: dir, target: '/beside' }] : []),
+  ];
+  const binds = places.map((one) => ({ ...one, writable: true }));
+  await run(engine, copy, COPY_BACK, { writes: 'old', binds, environment: { name, since: secondsOf(copiedAtMs) } });
+}
+
+/** The time was rounded down. */
+function secondsOf(timeMs: number): string {
+  return String((timeMs + 1) / 1000);
 }
 
 /** The paths within the copy that have changed in the volume since then. */
 export async function listChanges(engine: NodeEngine, copy: FolderCopy, sinceMs: number): Promise<readonly string[]> {
-  const environment = { since: String((sinceMs + 1) / 1000), depth: copy.isFile ? '0' : '1' };
+  const environment = { since: secondsOf(sinceMs), depth: copy.isFile ? '0' : '1' };
   const stdout = await run(engine, copy, LIST_CHANGES, { role: 'changes', binds: [], environment });
   return stdout.split('\0').slice(0, -1);
 }
@@ -127,7 +149,7 @@ async function run(engine: NodeEngine, copy: FolderCopy, script: string, options
       mark: `/volume/${FILL_RECORD_NAME}.${id}`,
       ...environment,
     },
-    binds: [{ source, target: '/old', writable: writes === 'old' }],
+    binds: [{ source, target: '/old' }],
     volumes: [{ name: volume, target: '/volume', readOnly: writes !== 'volume' }],
     capabilities: writes ? [...WRITE_CAPABILITIES, ALL_XATTRS] : READ_CAPABILITIES,
     ...given,

@@ -1,16 +1,19 @@
 // Gives a project back to Compose. It can be repeated from any point.
 import { posix } from 'node:path';
 import { nameSome } from '@skep/base';
+import type { PortConfig } from '@skep/contracts';
+import { stackOf } from '@skep/deploy';
 import { failedWith } from '@skep/deploy/control';
-import { STACK_LABEL } from '@skep/objects';
+import { isProxyPort, resolvePort, STACK_LABEL } from '@skep/objects';
 import { listServices, READ } from '../../client/listing.ts';
 import { removeObjects } from '../../commands/stack/stack-rm.ts';
 import { describeAge } from '../../output/formatting/age.ts';
 import { waitUntil } from '../engines.ts';
 import { findReturnObstacle } from '../steps.ts';
+import { oldPortsOf } from './differences.ts';
 import { copyBack, listChanges } from './folder-copy.ts';
 import { restoreContainers, settled } from './old-containers.ts';
-import type { FolderCopy, ImportRecord } from './record.ts';
+import type { ImportRecord } from './record.ts';
 import type { ImportContext } from './survey.ts';
 
 const NAMED_MAX = 5;
@@ -19,7 +22,7 @@ const NAMED_MAX = 5;
 export async function goBack(context: ImportContext, withData: boolean): Promise<void> {
   const { connection, terminal, project, records, report } = context;
   const { name, engine } = project;
-  const copies = copiesOf(context);
+  const { copies = [], copiedAtMs = 0 } = records.record ?? {};
   if (hasNewerVolumes(records.record)) await records.advance({ phase: withData ? 'returning' : 'returned' });
   await removeObjects(connection, [name], { known: [name] }, terminal);
   const query = { filters: JSON.stringify({ label: [`${STACK_LABEL}=${name}`] }) };
@@ -30,10 +33,10 @@ export async function goBack(context: ImportContext, withData: boolean): Promise
   await waitUntil(`the tasks of ${name} to exit`, hasExited);
   if (records.record?.phase === 'returning') {
     for (const { source } of copies) report(`Copying the stack's writes back to ${source}`);
-    await settled(copies.map((copy) => copyBack(engine, copy)));
+    await settled(copies.map((copy) => copyBack(engine, copy, copiedAtMs)));
     await records.advance({ phase: 'copying' });
   }
-  report("Starting Compose's containers");
+  if (project.containers.length > 0) report("Starting Compose's containers");
   await restoreContainers(project);
   for (const volume of new Set(records.record?.phase === 'copying' ? copies.map((one) => one.volume) : [])) {
     await connection.volumePins.removeLocalVolume({ name: volume }, READ).catch((error: unknown) => {
@@ -47,51 +50,52 @@ export function hasNewerVolumes(record: ImportRecord | undefined): boolean {
   return record?.phase === 'switched' || record?.phase === 'done';
 }
 
-/** An operator can edit the record, so it must not choose a path of the node. The old containers' mounts do. */
-function copiesOf({ project, records }: ImportContext): readonly FolderCopy[] {
-  const mounts = project.containers.flatMap(({ Mounts }) => Mounts);
-  return (records.record?.copies ?? []).filter(({ source }) => mounts.some(({ Source }) => Source === source));
+/** As by "docker compose down" or a prune. */
+export function areRemoved({ project, records }: ImportContext): boolean {
+  return (records.record?.containers.length ?? 0) > project.containers.length;
 }
 
-/** The old containers must find their data on their node, and be its only users. */
+/** The old containers must find their data on their node, be its only users, and get their ports. */
 export async function findUndoObstacles(context: ImportContext, withData: boolean): Promise<readonly string[]> {
-  const { connection, project } = context;
+  const { connection, project, records } = context;
   const { engine, containers } = project;
-  const inPlace = containers.flatMap(({ Mounts }) => Mounts.flatMap(({ Name }) => Name ?? []));
-  const names = [...inPlace, ...(withData ? copiesOf(context).map(({ volume }) => volume) : [])];
-  const services = await listServices(connection.control, { stack: project.name });
-  const users = [
-    ...services.map(({ service }) => service.spec.annotations.name),
-    ...containers.map(({ name }) => name),
-  ];
-  const { volumes } = await connection.volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
-  const isIncomplete = (context.records.record?.containers.length ?? 0) > containers.length;
-  return [
-    ...(isIncomplete ? [describeRemoved(context)] : []),
-    ...volumes
-      .filter(({ name }) => names.includes(name))
-      .flatMap((volume) => {
-        const { name, nodeId, hostname } = volume;
-        const moved = `Volume ${name} is on ${hostname} now. Run "swarmctl volume move ${name} ${engine.name}".`;
-        return nodeId !== '' && nodeId !== engine.nodeId ? moved : (findReturnObstacle(volume, users) ?? []);
-      }),
-  ];
-}
-
-function describeRemoved({ project: { name, engine, networks }, records }: ImportContext): string {
-  const unfence = networks.length === 0 ? '' : `"docker network rm ${networks.map(({ Name }) => Name).join(' ')}" and `;
-  return (
-    `Compose's containers have been removed. To go back by hand, run "swarmctl stack rm ${name}" and "swarmctl ` +
-    `config rm ${records.name}", and then ${unfence}"docker compose up -d" on ${engine.name}. ` +
-    'The old folders lack what the stack has written, so copy the volumes into them first.'
-  );
+  const { volumes: inPlace = [], copies = [] } = records.record ?? {};
+  const names = [...inPlace, ...(withData ? copies.map(({ volume }) => volume) : [])];
+  const [services, { volumes }, { settings }, { findings }] = await Promise.all([
+    listServices(connection.control).then((listed) => listed.map(({ service }) => service)),
+    connection.volumePins.listLocalVolumes({ names: [], withSizes: false }, READ),
+    connection.proxy.getProxy({}, READ),
+    connection.volumePins.inspectHostPaths({ paths: copies.map(({ source }) => source) }, READ),
+  ]);
+  const own = services.filter((one) => stackOf(one) === project.name);
+  const users = [...own.map(({ spec }) => spec.annotations.name), ...containers.map(({ name }) => name)];
+  const ports = containers.flatMap(oldPortsOf).flatMap(({ publishedPort, protocol }) => {
+    const isIt = (one: PortConfig): boolean =>
+      one.publishedPort === publishedPort && resolvePort(one).protocol === protocol;
+    const holder = services.find((one) => !own.includes(one) && one.endpoint?.ports.some(isIt))?.spec.annotations.name;
+    const need = `The old containers need port ${publishedPort}`;
+    if (settings?.enabled && isProxyPort({ publishedPort, protocol }))
+      return `${need}, which Skep's proxy has. Run "swarmctl proxy disable", which ends every route.`;
+    return holder === undefined ? [] : `${need}, which the service ${holder} has. Give that another one.`;
+  });
+  const data = volumes
+    .filter(({ name }) => names.includes(name))
+    .flatMap((volume) => {
+      const { name, nodeId, hostname } = volume;
+      const moved = `Volume ${name} is on ${hostname} now. Run "swarmctl volume move ${name} ${engine.name}".`;
+      return nodeId !== '' && nodeId !== engine.nodeId ? moved : (findReturnObstacle(volume, users) ?? []);
+    });
+  const gone = findings
+    .filter(({ nodeId, kind }) => nodeId === engine.nodeId && kind === 'missing')
+    .map(({ path }) => `${engine.name} no longer has ${path}. Create it empty, and use --with-data.`);
+  return [...new Set([...ports, ...data, ...gone])];
 }
 
 /** A line for each old folder, with the paths that have changed in its volume so far. */
 export async function describeMissingWrites(context: ImportContext): Promise<readonly string[]> {
-  const { copiedAtMs = 0 } = context.records.record ?? {};
+  const { copies = [], copiedAtMs = 0 } = context.records.record ?? {};
   const since = `since the import, ${describeAge(copiedAtMs, Date.now())}`;
-  const lines = copiesOf(context).map(async (copy) => {
+  const lines = copies.map(async (copy) => {
     // The volume may be on another node by now.
     const changes = await listChanges(context.project.engine, copy, copiedAtMs).catch(() => []);
     const paths = changes.map((name) => posix.join(posix.basename(copy.source), name)).sort();

@@ -1,12 +1,16 @@
 // Stops Compose's containers so that nothing starts them by accident, and brings them back. See decision 60.
 import { COMPOSE_LABELS } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
+import { repeat } from '../../cli/repeat.ts';
 import { get, type NodeEngine, waitUntil } from '../engines.ts';
 import { type ComposeProject, type Container, type ContainerJson, networksOf } from './project.ts';
 import type { OldNetwork } from './record.ts';
 
 /** Compose refuses a network whose key is not the one in its file, and quotes the key that it has found. */
 const FENCE_KEY = 'Skep runs this project now. To go back, run: swarmctl import compose --undo';
+
+/** A start is repeated for this long, because the node releases the stack's ports after its tasks. */
+const PORT_RELEASE_MS_MAX = 15_000;
 
 /** Stops each container after those that depend on it. */
 export async function stopContainers({ engine, containers }: ComposeProject): Promise<void> {
@@ -44,10 +48,8 @@ export async function restoreContainers({ engine, containers, networks }: Compos
     running,
     (one, other) => conditionOf(one, other) !== undefined,
     async (one) => {
-      // The node may take a moment to release a port.
-      await waitUntil(`${one.name} to start`, () =>
-        engine.json({ method: 'POST', path: `/containers/${one.Id}/start` }).then(() => true),
-      );
+      const pace = { pauseMs: 200, timeoutMs: PORT_RELEASE_MS_MAX, tolerates: () => true };
+      await repeat(pace, () => engine.json({ method: 'POST', path: `/containers/${one.Id}/start` }).then(() => true));
       if (!running.some((other) => conditionOf(other, one) === 'service_healthy')) return;
       await waitUntil(`${one.name} to be healthy`, async () => (await stateOf(one)).Health?.Status !== 'starting');
     },

@@ -10,11 +10,12 @@ import {
   ONE_OFF_LABEL,
   pathWithin,
   pinningOf,
+  resolvePort,
   resolveReplicas,
   resolveRestartPolicy,
 } from '@skep/objects';
 import { section } from '../plan-text.ts';
-import { portsOf } from './differences.ts';
+import { portText } from './differences.ts';
 import type { Measurement } from './folder-copy.ts';
 import { type MountPair, pairMounts, toCopies } from './mounts.ts';
 import { type ComposeProject, type Container, type ListedContainer, networksOf } from './project.ts';
@@ -186,7 +187,7 @@ export function dataObstacles(
       : []),
     ...volumes.flatMap(({ name, nodeId, hostname }) => {
       const path = copies.find(({ volume }) => volume === name)?.path;
-      const remedy = `If nothing in it is needed, run "swarmctl volume rm ${name}".`;
+      const remedy = `It may have writes that ${path} lacks. Save those, and run "swarmctl volume rm ${name}".`;
       if (path !== undefined)
         return `The volume ${name} for ${path} exists, and the import would overwrite it. ${remedy}`;
       if (!pinned.includes(name) || nodeId === '' || nodeId === engine.nodeId) return [];
@@ -221,10 +222,10 @@ export function describePlan(
     ([{ source, volume }, { sizeBytes }]) => `${source} (${formatBytes(sizeBytes)}) is copied to the volume ${volume}`,
   );
   const ports = specs.flatMap((spec) =>
-    portsOf(spec).map((port, at) => {
-      const { publishedPort, publishMode } = spec.endpoint?.ports[at] ?? {};
-      const place = publishMode === 'host' ? "on its tasks' nodes" : 'on every node';
-      return `${port} goes to ${spec.annotations.name}, ${place}${publishedPort ? '' : ', with another number'}`;
+    (spec.endpoint?.ports ?? []).map(resolvePort).map((port) => {
+      const place = port.publishMode === 'host' ? "on its tasks' nodes" : 'on every node';
+      const change = port.publishedPort === 0 ? ', with another number' : '';
+      return `${portText(port)} goes to ${spec.annotations.name}, ${place}${change}`;
     }),
   );
   return [

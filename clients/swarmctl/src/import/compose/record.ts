@@ -1,10 +1,10 @@
 // How far an import has come, and what an undo needs. It is a label of a config, so that any machine can continue.
 import type { Config } from '@skep/contracts';
 import { failedWith, fileMethods, type FileMethods } from '@skep/deploy/control';
+import { IMPORT_RECORD_LABEL } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import type { Connection } from '../../client/connection.ts';
 
-const RECORD_LABEL = 'com.skep.import';
 const NAME_SUFFIX = '.compose-import';
 const CONTENT = 'The label of this config lets "swarmctl import compose" continue or be undone.\n';
 
@@ -43,6 +43,8 @@ export interface ImportRecord {
   /** By name, because a stray "docker compose up" can replace one, although it cannot start it. */
   readonly containers: readonly { readonly name: string; readonly runs: boolean; readonly restartPolicy: object }[];
   readonly networks: readonly OldNetwork[];
+  /** Those that stay in place. */
+  readonly volumes: readonly string[];
   readonly copies: readonly FolderCopy[];
   /** When the last pass of the copies ended, by the node's clock. */
   readonly copiedAtMs?: number;
@@ -50,7 +52,7 @@ export interface ImportRecord {
 
 /** A write fails if anybody else has written since this object has read or written. */
 export class RecordStore {
-  readonly name: string;
+  private readonly name: string;
   private readonly configs: FileMethods;
   private stored: Config | undefined;
 
@@ -60,7 +62,7 @@ export class RecordStore {
   }
 
   get record(): ImportRecord | undefined {
-    const text = this.stored?.spec.annotations.labels[RECORD_LABEL];
+    const text = this.stored?.spec.annotations.labels[IMPORT_RECORD_LABEL];
     return text === undefined ? undefined : (JSON.parse(text) as ImportRecord);
   }
 
@@ -70,7 +72,7 @@ export class RecordStore {
   }
 
   async write(record: ImportRecord): Promise<void> {
-    const annotations = { name: this.name, labels: { [RECORD_LABEL]: JSON.stringify(record) } };
+    const annotations = { name: this.name, labels: { [IMPORT_RECORD_LABEL]: JSON.stringify(record) } };
     const spec = { annotations, data: Buffer.from(CONTENT).toString('base64') };
     const { stored, configs } = this;
     const written = stored ? configs.update(stored.id, stored.meta.versionIndex, spec) : configs.create(spec);

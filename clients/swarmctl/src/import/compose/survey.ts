@@ -1,9 +1,11 @@
 // Reads the project, its node and the cluster, and changes none of them.
+import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ServiceSpec } from '@skep/contracts';
 import { DeployError, planStack } from '@skep/deploy';
-import { IMPORTED_FROM_LABEL } from '@skep/objects';
+import { IMPORTED_FROM_LABEL, pathWithin } from '@skep/objects';
 import type { Terminal } from '../../cli/terminal.ts';
-import type { Connection } from '../../client/connection.ts';
+import { type Connection, isRemote } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
 import type { StackInput } from '../../commands/stack/stack-input.ts';
 import { type RequestFlags, toStackRequest } from '../../commands/stack/stack-request.ts';
@@ -15,7 +17,7 @@ import { findDifferences } from './differences.ts';
 import { measureCopy } from './folder-copy.ts';
 import { type KeptImage, keptImageOf } from './images.ts';
 import { containersOf, dataObstacles, describePlan, type ImportPlan, planImport } from './plan.ts';
-import type { ComposeProject } from './project.ts';
+import type { ComposeProject, EngineMount } from './project.ts';
 import type { RecordStore } from './record.ts';
 
 export interface ImportContext {
@@ -37,7 +39,8 @@ export interface Survey extends ImportPlan {
 }
 
 export async function survey(context: ImportContext, input: StackInput, flags: RequestFlags): Promise<Survey> {
-  const { connection, terminal, project, records } = context;
+  const { connection, terminal, records } = context;
+  const project = isRemote(connection.address) ? context.project : withRealFolder(context.project, input);
   const images = new Map(project.containers.toReversed().map((one) => [one.service, keptImageOf(input, one)]));
   const files = { differences: [] as readonly string[], deliveries: [] as readonly Delivery[] };
   const revise = async (plan: MountPlan): Promise<void> => {
@@ -78,6 +81,16 @@ export async function survey(context: ImportContext, input: StackInput, flags: R
     ],
     lines: describePlan(project, specs, plan, new Map(measured)),
   };
+}
+
+/** Compose names a mount's source through the symbolic links by which its folder was reached, and swarmctl does not. */
+function withRealFolder(project: ComposeProject, { folders }: StackInput): ComposeProject {
+  if (!existsSync(project.folder) || realpathSync(project.folder) !== folders.project) return project;
+  const resolve = (mount: EngineMount): EngineMount => {
+    const inside = pathWithin(project.folder, mount.Source);
+    return inside === undefined ? mount : { ...mount, Source: join(folders.project, inside) };
+  };
+  return { ...project, containers: project.containers.map((one) => ({ ...one, Mounts: one.Mounts.map(resolve) })) };
 }
 
 /** The stack with the project's images, which need no build. */

@@ -7,6 +7,7 @@ import { rethrowProblems, waitForApplied } from '../../commands/apply/deploy-she
 import { StackBuilder } from '../../commands/stack/stack-builder.ts';
 import { revisionOptionsOf } from '../../commands/stack/stack-deploy.ts';
 import { readOrigin } from '../../commands/stack/stack-origin.ts';
+import { NotConverged } from '../../wait/not-converged.ts';
 import { createNetwork } from '../steps.ts';
 import { copyLive, copyRest } from './folder-copy.ts';
 import { fenceNetworks, settled, stopContainers } from './old-containers.ts';
@@ -15,7 +16,9 @@ import { asImporting, type ImportContext, type Survey } from './survey.ts';
 
 /** Resolves when the stack runs. `onBegun` is called once this run, and no other, is in charge of the project. */
 export async function startStack(context: ImportContext, found: Survey, onBegun: () => void): Promise<void> {
-  const { project, records, report } = context;
+  const { project, records, terminal, report } = context;
+  const written = Promise.withResolvers<void>();
+  let interrupted: AbortSignal | undefined;
   const prepare = async (): Promise<void> => {
     const { containers, networks, engine } = project;
     const before = records.record;
@@ -25,17 +28,20 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
         ? before
         : {
             ...{ version: 1, phase: 'copying', nodeId: engine.nodeId, networks, copies: found.copies },
+            volumes: [...new Set(found.pairs.flatMap(({ old }) => old.Name ?? []))],
             containers: containers.map(({ name, runs, restartPolicy }) => ({ name, runs, restartPolicy })),
           },
     );
     onBegun();
     await createObjects(context, found);
     if (!isSwitched) {
-      for (const { source } of found.copies) report(`Copying ${source} while the project runs`);
+      for (const { source } of found.copies) report(`Copying ${source}`);
       await settled(found.copies.map((copy) => copyLive(engine, copy)));
     }
     await found.request.prepare?.();
-    report("Stopping Compose's containers. If this command is interrupted, run it again.");
+    // Ctrl-C must not leave the project stopped, so from here it takes effect when the services are written.
+    void terminal.interruptible((signal) => ((interrupted = signal), written.promise));
+    report("Stopping Compose's containers. If the connection breaks, run the command again.");
     await stopContainers(project);
     await fenceNetworks(project);
     if (!isSwitched) {
@@ -44,7 +50,12 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
     }
     report(`Starting the stack ${project.name}`);
   };
-  await deploy(context, found, { ...found.request, prepare }, `Import from Docker Compose on ${project.engine.name}`);
+  const onWritten = (): void => {
+    written.resolve();
+    if (interrupted?.aborted) throw new NotConverged('The import was interrupted.', 'progressing');
+  };
+  const message = `Import from Docker Compose on ${project.engine.name}`;
+  await deploy(context, found, { ...found.request, prepare }, { message, onWritten }).finally(written.resolve);
 }
 
 /** Makes the stack what its file says. That restarts nothing, and gives later rollbacks a revision without the ties. */
@@ -52,16 +63,24 @@ export async function untieStack(context: ImportContext, found: Survey, message:
   const { desired } = found.request;
   const services = desired.services.map((one) => ({ ...one, spec: asImporting(one.spec, context.project, false) }));
   const quiet = { ...context, waiting: { ...context.waiting, quiet: true } };
-  await deploy(quiet, found, { ...found.request, desired: { ...desired, services }, prepare: undefined }, message);
+  await deploy(quiet, found, { ...found.request, desired: { ...desired, services }, prepare: undefined }, { message });
 }
 
-async function deploy(context: ImportContext, found: Survey, request: StackRequest, message: string): Promise<void> {
+async function deploy(
+  context: ImportContext,
+  found: Survey,
+  request: StackRequest,
+  { message, onWritten }: { readonly message: string; readonly onWritten?: () => void },
+): Promise<void> {
   const { connection, terminal, waiting } = context;
   const { input } = found;
   const origin = await readOrigin({ address: connection.address, folder: input.folders.project, message }, terminal);
   await deployStack(connection.control, request, {
     onStep: (step) => void (step.kind === 'warning' && request.prepare && warn(terminal, step.message)),
-    wait: (applied, release) => waitForApplied(connection, applied, waiting, terminal, release),
+    wait: (applied, release) => {
+      onWritten?.();
+      return waitForApplied(connection, applied, waiting, terminal, release);
+    },
     revision: { ...revisionOptionsOf(connection, input, waiting, terminal), file: found.request.file, origin },
   }).catch(rethrowProblems());
 }

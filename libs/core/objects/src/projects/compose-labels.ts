@@ -14,6 +14,9 @@ export const COMPOSE_LABELS = {
   network: 'com.docker.compose.network',
 } as const;
 
+/** On a config: the state of an import from Compose. It names paths that an admin's undo overwrites on a node. */
+export const IMPORT_RECORD_LABEL = 'com.skep.import';
+
 /**
  * On a service: the IDs of Docker Compose's containers, by slot and separated by spaces. A slot's first task takes over
  * that container's anonymous volumes.

@@ -113,7 +113,8 @@ function isForeignWriter({ Labels, Mounts }: ListedContainer, source: string): b
 function describeRefusal(source: string, container: string, node: string): string {
   return (
     `It would write to "${source}" beside the container "${container}", which runs on node ${node}. Two servers on ` +
-    'one volume can corrupt its data. Stop that container first, or use another volume. If both are meant to ' +
-    `write, give the service the label ${SHARE_VOLUMES_LABEL}=true.`
+    'one volume can corrupt its data. Stop that container first, or use another volume. To take over a Compose ' +
+    'project, run "swarmctl import compose". If both are meant to write, give the service the label ' +
+    `${SHARE_VOLUMES_LABEL}=true.`
   );
 }
