@@ -59,6 +59,7 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
       timeoutMs: SETTLE_TIMEOUT_MS,
     });
   const onServer = (line) => run('server', line, { DOCKER_HOST: `unix://${server().dockerSocket}`, COMPOSE, DOCKER });
+  const onOtherNode = (line) => onServer(`$DOCKER -H unix://${fixture.cluster.node('w1').host.dockerSocket} ${line}`);
   /** The laptop does not see the server's files. */
   const laptop = (line) =>
     run('laptop', `mount -t tmpfs none ${root}/server; ${line}`, {
@@ -99,10 +100,11 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
   }
 
   beforeAll(async () => {
-    write('server', FILES);
+    write('server', { ...FILES, 'archive/2026/old.sql': 'moved in' });
     write('laptop', { ...FILES, 'acme.json': '', Dockerfile: 'FROM a/newer:version' });
     await fixture.cluster.mustSwarmctl(['user', 'create', 'boss', '--role', 'admin', '--output', `${root}/boss.tar`]);
     await laptop(`SKEP_CONTEXT= $S context import boss ${root}/boss.tar`);
+    await onOtherNode('rmi skep/web:1');
     const up = await onServer('$COMPOSE up -d --build');
     expect(up.code, up.stderr).toBe(0);
     await until('the table', async () => (await inWeb(`${PSQL} 'create table rows (id serial)'; echo made`)) !== '');
@@ -136,11 +138,22 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     expect((await laptop('$S config ls -q; $S volume ls')).stdout).not.toMatch(/import|shop_db/);
   });
 
+  it("refuses to leave a database's log behind, or to move an image's name on another node", async () => {
+    await onOtherNode('tag skep/web:2 shop-web');
+    await inWeb('touch /acme.json-wal');
+    const { stdout, stderr } = await laptop('$S import compose --yes --accept-differences');
+    await inWeb('rm /acme.json-wal');
+    await onOtherNode('rmi shop-web');
+    expect(stdout).toContain('shop-web: w1 has another image of this name');
+    expect(stderr).toMatch(/part of its database in \/acme.json-wal.*Nothing was changed/s);
+  });
+
   it('goes back with the writes that a stack has taken before it failed', async () => {
     const importing = laptop('$S import compose --yes --accept-differences');
     await fixture.running('shop_web', 1);
     await untilWritten();
     write('server', { 'db/dump [1].sql': 'from cron', 'db/notes': 'by hand' });
+    await onServer('mv archive db/');
     await laptop("$S exec db sh -c 'echo by the stack >/data/notes'");
     await inWeb('touch /uploads/go');
     expect(await importing).toMatchObject({ code: 3, stderr: expect.stringContaining('Compose runs shop again') });
@@ -148,8 +161,8 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     expect(await running()).toEqual(['shop-db', 'shop-web']);
     const policy = await onServer('$DOCKER inspect -f {{.HostConfig.RestartPolicy.Name}} shop-db-1');
     expect(policy.stdout).toBe('always\n');
-    const kept = await onServer('cat db/dump* db/notes.before-undo db/notes');
-    expect(kept.stdout).toBe('from cronby handby the stack\n');
+    const kept = await onServer('cat db/archive/*/* db/dump* db/notes.before-undo db/notes');
+    expect(kept.stdout).toBe('moved infrom cronby handby the stack\n');
   });
 
   it('continues after an interruption, with every write, owner and mode', async () => {

@@ -1,5 +1,5 @@
 import { messageOf } from '@skep/base';
-import { IMPORTED_FROM_LABEL, isProxyPort } from '@skep/objects';
+import { IMPORTED_FROM_LABEL, isAnonymousName, isProxyPort } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { confirm } from '../../cli/confirm.ts';
@@ -111,8 +111,8 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
   const found = await survey(context, input, { ...flags, isPlan: flags.plan === true });
   [...found.lines, ...section('Differences', found.differences)].forEach(report);
   const differs =
-    `The running project differs from this copy. Bring the copy in line with ${project.folder} on ` +
-    `${project.engine.name}, whose .env is usually the true one, or pass --accept-differences.`;
+    `These differences stop the import. Remove them, or pass --accept-differences. Where the two copies differ, ` +
+    `${project.folder} on ${project.engine.name} usually has the true .env and secrets.`;
   const obstacles = [
     ...found.obstacles,
     ...(found.differences.length > 0 && !flags.acceptDifferences ? [differs] : []),
@@ -148,7 +148,7 @@ function describeResult({ project: { name, engine } }: ImportContext, { copies, 
   const ports = request.desired.services.flatMap(({ spec }) => spec.endpoint?.ports ?? []);
   const web = [...new Set(ports.filter(isProxyPort).map(({ publishedPort }) => publishedPort))];
   return [
-    `Skep runs ${name}. From now on, deploy with "swarmctl stack deploy". To go back, run this command with --undo.`,
+    `Skep runs ${name}. Deploy with "swarmctl stack deploy ${name}" from now on, or go back with --undo.`,
     copies.length > 0 &&
       `These stay on ${engine.name} and no longer change, so a backup of them goes stale: ` +
         `${copies.map(({ source }) => source).join(', ')}.`,
@@ -167,7 +167,12 @@ async function undo(context: ImportContext, flags: ImportFlags): Promise<void> {
   missing.forEach(report);
   const { name, engine, folder } = project;
   const isManual = areRemoved(context);
-  if (isManual) report("Compose's containers have been removed. New ones will have empty anonymous volumes.");
+  const { copies = [], volumes = [] } = records.record ?? {};
+  const emptied = volumes.some(isAnonymousName) ? ' New ones will have empty anonymous volumes.' : '';
+  if (isManual) report(`Compose's containers have been removed.${emptied}`);
+  const filled = withData && !losesWrites && records.record?.phase !== 'copying' ? copies : [];
+  for (const { source, volume } of filled)
+    report(`${source} gets the changes of the volume ${volume}, which is removed.`);
   const isOpen = flags.plan === true || flags.yes !== true;
   if (isOpen && missing.length > 0 && hasNewerVolumes(records.record)) report('--with-data brings that along.');
   if (flags.plan === true) return report(`The import of ${name} can be undone.`);

@@ -131,3 +131,18 @@ export async function compareSecrets(
   });
   return (await Promise.all(compared)).flat();
 }
+
+/** SQLite keeps recent commits beside the database, so a mount of that file alone loses them with the container. */
+export async function findStrayLogs(engine: NodeEngine, { Id, name, Mounts }: Container): Promise<readonly string[]> {
+  const probed = Mounts.filter(({ Type, RW }) => Type === 'bind' && RW).map(async ({ Destination }) => {
+    const path = `${Destination}-wal`;
+    if (Mounts.some((one) => pathWithin(one.Destination, path) !== undefined)) return [];
+    const { statusCode } = await engine.probe({ method: 'HEAD', path: `/containers/${Id}/archive`, query: { path } });
+    if (statusCode !== 200) return [];
+    return (
+      `${name} has part of its database in ${path}, outside its mounts, and each new task would lose that. ` +
+      'Stop it, put both files into a folder, and mount that folder on the server and in this file.'
+    );
+  });
+  return (await Promise.all(probed)).flat();
+}

@@ -53,17 +53,25 @@ const FINAL_PASS = `${PASS}
 rm -f "$mark"; sync -f /volume; date +%s%3N`;
 
 /**
- * Somebody may have used the old folder meanwhile, as for a dump or a "git pull". What only they have changed stays.
- * If the stack has changed it too, their version gets a second name. A single file is a mount point here.
+ * Somebody may have used the old folder meanwhile, as for a dump or a "git pull". What only they may have changed
+ * stays, which is all of a changed subfolder, because moving one leaves the times of its files. If the stack has
+ * changed a file too, their version gets a second name, which is printed. A single file is a mount point here.
  */
 const COPY_BACK = `
-keep() { [ -z "$(find "$1" -type f -newermt "@$since")" ] || cmp -s "$1" "$2" || cp -a "$1" "$3${KEPT_SUFFIX}"; }
-changed() { find "$1" ! -type d -newerct "@$since" -printf '/%P\\0' | sort -z; }
+is_new() { [ -n "$(find "$1" -maxdepth 0 -newermt "@$since")" ]; }
+keep() {
+  if [ -f "$1" ] && ! cmp -s "$1" "$2" && { is_new "$1" || ! is_new "$2"; }; then
+    cp -a "$1" "$3${KEPT_SUFFIX}"; echo "\${1#/old}${KEPT_SUFFIX}"
+  fi
+}
 if [ -d /old ]; then
-  changed /old >/tmp/old; changed "$new" >/tmp/new
+  cd /old
+  find . -mindepth 1 -newerct "@$since" -prune -print0 | xargs -0r sh -c 'find "$@" ! -type d -print0' sh |
+    cut -zc 2- | sort -z >/tmp/old
+  find "$new" ! -type d -newerct "@$since" -printf '/%P\\0' | sort -z >/tmp/new
   comm -z12 /tmp/old /tmp/new | tr '\\0' '\\n' | while IFS= read -r one; do keep "/old$one" "$new$one" "/old$one"; done
   comm -z23 /tmp/old /tmp/new | sed -z '/[[*?]/s/[[*?\\\\]/\\\\&/g' >/tmp/spared
-  rsync "$@" --from0 --exclude-from=/tmp/spared --exclude='*${KEPT_SUFFIX}' --delete "$new/" /old/
+  rsync "$@" --from0 --exclude-from=/tmp/spared --exclude='*${KEPT_SUFFIX}' --delete-before "$new/" /old/ >/dev/null
 elif [ -f "$new" ] && ! cmp -s "$new" /old; then keep /old "$new" "/beside/$name"; cat "$new" >/old; fi
 sync -f /old`;
 
@@ -108,15 +116,17 @@ export async function copyRest(engine: NodeEngine, copy: FolderCopy, sentDigest 
   return Number(await run(engine, copy, FINAL_PASS, { writes: 'volume', environment: { sent: sentDigest } }));
 }
 
-/** `copiedAtMs` is the time of `copyRest`. */
-export async function copyBack(engine: NodeEngine, copy: FolderCopy, copiedAtMs: number): Promise<void> {
+/** `copiedAtMs` is the time of `copyRest`. Resolves with the files that it has set aside. */
+export async function copyBack(engine: NodeEngine, copy: FolderCopy, copiedAtMs: number): Promise<readonly string[]> {
   const { dir, base: name } = posix.parse(copy.source);
   const places = [
     { source: copy.source, target: '/old' },
     ...(copy.isFile ? [{ source: dir, target: '/beside' }] : []),
   ];
   const binds = places.map((one) => ({ ...one, writable: true }));
-  await run(engine, copy, COPY_BACK, { writes: 'old', binds, environment: { name, since: secondsOf(copiedAtMs) } });
+  const environment = { name, since: secondsOf(copiedAtMs) };
+  const stdout = await run(engine, copy, COPY_BACK, { writes: 'old', binds, environment });
+  return (stdout.match(/.+/g) ?? []).map((one) => copy.source + one);
 }
 
 /** The time was rounded down. */

@@ -33,7 +33,8 @@ export async function goBack(context: ImportContext, withData: boolean): Promise
   await waitUntil(`the tasks of ${name} to exit`, hasExited);
   if (records.record?.phase === 'returning') {
     for (const { source } of copies) report(`Copying the stack's writes back to ${source}`);
-    await settled(copies.map((copy) => copyBack(engine, copy, copiedAtMs)));
+    const kept = (await settled(copies.map((copy) => copyBack(engine, copy, copiedAtMs)))).flat();
+    if (kept.length > 0) report(`Changed on both sides, with the server's version in: ${nameSome(kept, NAMED_MAX)}`);
     await records.advance({ phase: 'copying' });
   }
   if (project.containers.length > 0) report("Starting Compose's containers");

@@ -1,8 +1,11 @@
 // An import is no upgrade, so each service starts with the image that its container has, whatever its tag means now.
-import { listedImageName, withDefaultTag } from '@skep/objects';
+import { buildTagOf, hasWorker, hostnameOf, listedImageName, withDefaultTag } from '@skep/objects';
 import { settingsNameOf } from '../../build/build-settings.ts';
+import type { Connection } from '../../client/connection.ts';
+import { listNodes } from '../../client/listing.ts';
 import { pinnedName } from '../../commands/stack/image-records.ts';
 import type { StackInput } from '../../commands/stack/stack-input.ts';
+import { NodeEngine } from '../engines.ts';
 import type { Container } from './project.ts';
 
 export interface KeptImage {
@@ -31,4 +34,26 @@ export function keptImageOf(
 
 function repositoryOf(reference: string): string | undefined {
   return listedImageName(reference.replace(/@.*/, ''))?.replace(/:[^/]*$/, '');
+}
+
+/** A name that is set through the cluster holds on every node, also for their other Compose projects. */
+export async function findTakenNames(connection: Connection, images: readonly KeptImage[]): Promise<readonly string[]> {
+  const { nodes } = await listNodes(connection.control);
+  const ready = nodes.filter((node) => node.status.state === 'ready' && hasWorker(node));
+  const asked = ready.flatMap((node) =>
+    images.map(async ({ imageId, names: [name] }) => {
+      const engine = new NodeEngine(connection, node.id, hostnameOf(node));
+      const found = name && (await engine.find<{ readonly Id: string }>({ path: `/images/${encodeURI(name)}/json` }));
+      if (!found || found.Id === imageId) return [];
+      return `${name}: ${engine.name} has another image of this name, which the running one would replace`;
+    }),
+  );
+  return (await Promise.all(asked)).flat();
+}
+
+/** The containerd store, whose IDs are digests, forgets a digest when the last name of its image moves on. */
+export async function keepDigest(engine: NodeEngine, { image, imageId }: KeptImage): Promise<void> {
+  if (!image.endsWith(`@${imageId}`)) return;
+  const query = { repo: repositoryOf(image), tag: buildTagOf(imageId) };
+  await engine.json({ method: 'POST', path: `/images/${imageId}/tag`, query });
 }

@@ -18,7 +18,7 @@ import { section } from '../plan-text.ts';
 import { portText } from './differences.ts';
 import type { Measurement } from './folder-copy.ts';
 import { type MountPair, pairMounts, toCopies } from './mounts.ts';
-import { type ComposeProject, type Container, type ListedContainer, networksOf } from './project.ts';
+import { type ComposeProject, type Container, type EngineMount, type ListedContainer, networksOf } from './project.ts';
 import type { FolderCopy } from './record.ts';
 
 export type ProjectFacts = Omit<ComposeProject, 'engine'> & {
@@ -44,7 +44,7 @@ export function planImport(project: ProjectFacts, specs: readonly ServiceSpec[])
     return isFree ? [] : mount.source;
   });
   const mismatches = pairs.filter(({ kind }) => kind === 'other');
-  const losesData = ({ old }: MountPair): boolean => old.RW && (old.Type === 'volume' || !isSystemPath(old.Source));
+  const losesData = ({ old }: MountPair): boolean => isData(old);
   const dropped = project.containers.filter(({ runs, service }) => runs && !specOf(specs, service));
   const doubled = copies.filter((one, at) =>
     copies.slice(0, at).some(({ volume, subpath }) => volume === one.volume && isNested(subpath, one.subpath)),
@@ -76,6 +76,10 @@ function specOf(specs: readonly ServiceSpec[], name: string): ServiceSpec | unde
   return specs.find(({ annotations }) => annotations.name === name);
 }
 
+function isData({ RW, Type, Source }: EngineMount): boolean {
+  return RW && (Type === 'volume' || (Type === 'bind' && !isSystemPath(Source)));
+}
+
 function isNested(one: string, other: string): boolean {
   return (pathWithin(`/${one}`, `/${other}`) ?? pathWithin(`/${other}`, `/${one}`)) !== undefined;
 }
@@ -88,9 +92,7 @@ function serviceDifferences(project: ProjectFacts, spec: ServiceSpec): readonly 
   const isServer = !isJob(spec.mode) && resolveRestartPolicy(spec.task).condition === 'any';
   const stopped = containers.find(({ runs, State }) => !runs && (isServer || State.ExitCode !== 0));
   const isFenced = networksOf(first).some((name) => project.networks.some(({ Name }) => Name === name));
-  const sharesData = pairMounts(spec, first).some(
-    ({ kind, old }) => old.RW && kind !== 'copied' && kind !== 'sent' && (kind !== 'host' || !isSystemPath(old.Source)),
-  );
+  const hasData = first.Mounts.some(isData);
   return [
     replicas !== undefined &&
       replicas !== containers.length &&
@@ -101,8 +103,8 @@ function serviceDifferences(project: ProjectFacts, spec: ServiceSpec): readonly 
     first.Mounts.some(({ Source }) => Source.endsWith('/docker.sock')) &&
       'it mounts the Docker socket, where tasks have other names and networks. A proxy that reads labels needs changes',
     !isFenced &&
-      sharesData &&
-      'it has no network of the project, so nothing keeps "docker compose up" from starting a second one on its data',
+      hasData &&
+      'it has no network of the project, so nothing keeps "docker compose up" from starting it a second time',
   ].filter((text) => text !== false);
 }
 

@@ -12,10 +12,10 @@ import { type RequestFlags, toStackRequest } from '../../commands/stack/stack-re
 import type { Delivery, MountPlan } from '../../project/mount-plan.ts';
 import type { WaitOptions } from '../../wait/wait.ts';
 import { withNodes } from '../steps.ts';
-import { compareDeliveries, compareSecrets } from './compare-files.ts';
+import { compareDeliveries, compareSecrets, findStrayLogs } from './compare-files.ts';
 import { findDifferences } from './differences.ts';
 import { measureCopy } from './folder-copy.ts';
-import { type KeptImage, keptImageOf } from './images.ts';
+import { findTakenNames, type KeptImage, keptImageOf } from './images.ts';
 import { containersOf, dataObstacles, describePlan, type ImportPlan, planImport } from './plan.ts';
 import type { ComposeProject, EngineMount } from './project.ts';
 import type { RecordStore } from './record.ts';
@@ -65,20 +65,22 @@ export async function survey(context: ImportContext, input: StackInput, flags: R
   };
   const specs = request.desired.services.map(({ spec }) => spec);
   const plan = planImport(project, specs);
-  const [measured, settings, refusals, { volumes }] = await Promise.all([
+  const kept = specs.flatMap(({ annotations }) => images.get(annotations.name) ?? []);
+  const [measured, settings, taken, logs, refusals, { volumes }] = await Promise.all([
     Promise.all(plan.copies.map(async (copy) => [copy, await measureCopy(project.engine, copy)] as const)),
     Promise.all(specs.map((spec) => compareService(project, input, spec, request))),
+    findTakenNames(connection, kept),
+    Promise.all(project.containers.map((one) => findStrayLogs(project.engine, one))),
     findRefusals(context, request),
     connection.volumePins.listLocalVolumes({ names: [], withSizes: false }, READ),
   ]);
   const earlier = volumes.filter(({ name }) => !records.record?.copies.some(({ volume }) => volume === name));
+  const ofData = dataObstacles(project, new Map(measured), earlier, plan.pinned);
   return {
     ...{ ...plan, input, request, deliveries: files.deliveries },
-    images: specs.flatMap(({ annotations }) => images.get(annotations.name) ?? []),
-    differences: [...new Set([...settings.flat(), ...files.differences, ...plan.differences])],
-    obstacles: [
-      ...new Set([...plan.obstacles, ...dataObstacles(project, new Map(measured), earlier, plan.pinned), ...refusals]),
-    ],
+    images: kept,
+    differences: [...new Set([...settings.flat(), ...taken, ...files.differences, ...plan.differences])],
+    obstacles: [...new Set([...plan.obstacles, ...logs.flat(), ...ofData, ...refusals])],
     lines: describePlan(project, specs, plan, new Map(measured)),
   };
 }

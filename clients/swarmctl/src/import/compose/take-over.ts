@@ -10,6 +10,7 @@ import { readOrigin } from '../../commands/stack/stack-origin.ts';
 import { NotConverged } from '../../wait/not-converged.ts';
 import { createNetwork } from '../steps.ts';
 import { copyLive, copyRest } from './folder-copy.ts';
+import { keepDigest } from './images.ts';
 import { fenceNetworks, settled, stopContainers } from './old-containers.ts';
 import type { FolderCopy } from './record.ts';
 import { asImporting, type ImportContext, type Survey } from './survey.ts';
@@ -52,9 +53,11 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
   };
   const onWritten = (): void => {
     written.resolve();
-    if (interrupted?.aborted) throw new NotConverged('The import was interrupted.', 'progressing');
+    if (interrupted?.aborted)
+      throw new NotConverged('The import was interrupted. The stack goes on starting.', 'progressing');
   };
-  const message = `Import from Docker Compose on ${project.engine.name}`;
+  // A repeated deploy may change nothing, and would then warn that its message is lost.
+  const message = records.record?.phase === 'switched' ? '' : `Import from Docker Compose on ${project.engine.name}`;
   await deploy(context, found, { ...found.request, prepare }, { message, onWritten }).finally(written.resolve);
 }
 
@@ -89,6 +92,7 @@ async function createObjects({ connection, project }: ImportContext, found: Surv
   const { engine } = project;
   const builder = new StackBuilder(connection, project.name);
   for (const { imageId, names } of found.images) for (const name of names) await builder.tag(imageId, name);
+  for (const image of found.images) await keepDigest(engine, image);
   const existing = (await listNetworks(connection.control)).map(({ spec }) => spec.annotations.name);
   for (const spec of found.request.desired.networks) {
     if (!existing.includes(spec.annotations.name)) await createNetwork(connection, spec);
