@@ -12,7 +12,7 @@ const LISTED_COMMANDS = {
     ['leave [options]', 'Leave the cluster'],
     ['rejoin [options] <address...>', 'Reconnect this worker to its cluster at new manager addresses'],
     ['set-address [options] <address>', 'Change the address that this node advertises'],
-    ['import', 'Take over the services of a Docker Swarm on the same machines'],
+    ['import', 'Take over a Docker Compose project or a Docker Swarm on the same machines'],
     ['swarm', 'Docker-compatible aliases for init, join, join-token, leave and cluster commands'],
   ],
   'Workload commands:': [

@@ -22,7 +22,7 @@ export interface EngineMount {
   readonly RW: boolean;
 }
 
-export interface ProcessConfig {
+interface ProcessConfig {
   readonly Env?: readonly string[] | null;
   readonly Entrypoint?: readonly string[] | null;
   readonly Cmd?: readonly string[] | null;
@@ -51,7 +51,7 @@ export interface ContainerJson {
   };
 }
 
-export interface ImageJson {
+interface ImageJson {
   readonly RepoDigests: readonly string[] | null;
   readonly Config: ProcessConfig | null;
 }

@@ -16,7 +16,7 @@ const CONTENT = 'The label of this config lets "swarmctl import compose" continu
  * - `returning`: the volumes, and the old folders are being overwritten with them.
  * - `returned`: the old folders again. The volumes have writes that those lack.
  */
-export type Phase = 'copying' | 'switched' | 'done' | 'returning' | 'returned';
+type Phase = 'copying' | 'switched' | 'done' | 'returning' | 'returned';
 
 /** A file or folder of the server, and its place in a volume. */
 export interface FolderCopy {
