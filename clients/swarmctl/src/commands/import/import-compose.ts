@@ -128,7 +128,7 @@ async function takeOver(context: ImportContext, input: StackInput, flags: Import
     if (error instanceof NotConverged && error.verdict === 'progressing')
       throw new CliError(error.code, `${error.message}\n${INCOMPLETE}`, { cause: error });
     const { code, message } = asCliError(error);
-    printLine(terminal.err, `The import has failed. Going back to Compose.`);
+    printLine(terminal.err, 'The import has failed. Going back to Compose.');
     const outcome = await goBack(context, true).then(
       () => `Compose runs ${project.name} again, with all of its data.`,
       (cause: unknown) => `Going back has failed too: ${messageOf(cause)}\n${INCOMPLETE}`,

@@ -89,7 +89,11 @@ export async function findUndoObstacles(context: ImportContext, withData: boolea
   const gone = findings
     .filter(({ nodeId, kind }) => nodeId === engine.nodeId && kind === 'missing')
     .map(({ path }) => `${engine.name} no longer has ${path}. Create it empty, and use --with-data.`);
-  return [...new Set([...ports, ...data, ...gone])];
+  const isCopiedBack = withData && hasNewerVolumes(records.record) && copies.length > 0;
+  const busy = containers
+    .filter(({ State }) => isCopiedBack && State.Running)
+    .map(({ name }) => `${name} runs again, so its folder may have newer data. Stop it, or leave out --with-data.`);
+  return [...new Set([...ports, ...data, ...gone, ...busy])];
 }
 
 /** A line for each old folder, with the paths that have changed in its volume so far. */
