@@ -1,5 +1,4 @@
 // An import works on the nodes' own engines, through tunnels that only an admin may open.
-import type { EngineRequest } from '@skep/adapter-docker/client';
 import { backOffMs, messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api/error';
 import { type HelperEngine, Interruption, OperationFailure } from '@skep/helper-containers';
@@ -29,13 +28,6 @@ export class NodeEngine extends RemoteEngine implements HelperEngine {
     });
     this.nodeId = nodeId;
     this.name = name;
-  }
-
-  /** As `json`, with undefined for a 404. */
-  find<T>(request: EngineRequest): Promise<T | undefined> {
-    return this.json<T>(request).catch((error: Error) =>
-      error instanceof DockerError && error.status === 404 ? undefined : Promise.reject(error),
-    );
   }
 
   protected override refused(status: number, reason: string): DockerError {

@@ -98,15 +98,19 @@ export abstract class EngineClient<Request extends EngineRequest = EngineRequest
 
   /** The reply as a stream. Rejects with the engine's own reason for a status of 400 or more. */
   async open(request: Request): Promise<IncomingMessage> {
-    const { message } = await this.send(request);
-    if ((message.statusCode ?? 500) >= 400) throw await this.refusalOf(message);
-    return message;
+    return this.accept((await this.send(request)).message);
   }
 
   /** The parsed reply; undefined for an empty one. */
   async json<T>(request: Request): Promise<T> {
-    const text = await this.read(await this.open(request));
-    return (text === '' ? undefined : this.parse(text)) as T;
+    return this.readJson(await this.open(request));
+  }
+
+  /** As `json`, with undefined for a 404. */
+  async find<T>(request: Request): Promise<T | undefined> {
+    const { message } = await this.send(request);
+    if (message.statusCode === 404) return void (await this.read(message));
+    return this.readJson(await this.accept(message));
   }
 
   /** The raw connection of an exec or an attach. */
@@ -123,6 +127,16 @@ export abstract class EngineClient<Request extends EngineRequest = EngineRequest
 
   protected parse(text: string): unknown {
     return JSON.parse(text);
+  }
+
+  private async accept(message: IncomingMessage): Promise<IncomingMessage> {
+    if ((message.statusCode ?? 500) >= 400) throw await this.refusalOf(message);
+    return message;
+  }
+
+  private async readJson<T>(message: IncomingMessage): Promise<T> {
+    const text = await this.read(message);
+    return (text === '' ? undefined : this.parse(text)) as T;
   }
 
   private read(message: IncomingMessage): Promise<string> {

@@ -85,16 +85,6 @@ export class NodeEngine extends EngineClient<EngineRequest> {
     throw new DockerError(400, `${problem}. Upgrade its Docker Engine.`);
   }
 
-  /** As `json`, with undefined for a 404. */
-  async find<T>(request: EngineRequest): Promise<T | undefined> {
-    try {
-      return await this.json<T>(request);
-    } catch (error) {
-      if (error instanceof DockerError && error.status === 404) return undefined;
-      throw error;
-    }
-  }
-
   async apiRange(signal: AbortSignal): Promise<ApiRange> {
     const engineVersion = this.node.description?.engine.version ?? '';
     if (this.range?.engineVersion !== engineVersion) {

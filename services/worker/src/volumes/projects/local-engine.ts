@@ -20,12 +20,6 @@ export class LocalEngine extends EngineClient implements HelperEngine {
     );
   }
 
-  find<T>(request: EngineRequest): Promise<T | undefined> {
-    return this.json<T>(request).catch((error: Error) =>
-      error instanceof DockerError && error.status === 404 ? undefined : Promise.reject(error),
-    );
-  }
-
   protected unanswered(cause: unknown): DockerError {
     return new DockerError(503, `the engine did not answer: ${messageOf(cause)}`);
   }
