@@ -52,14 +52,7 @@ export async function compareDeliveries(project: ComposeProject, plan: MountPlan
       .filter((pair) => pair.mount.source === mount.source && (!isSent || pair.mount.target === mount.target));
     if (pairs.length === 0) return [];
     const found = await listFiles(project.engine, toCopies(pairs), set, isSent);
-    // Other mounts hide what the folder has at their targets.
-    const hidden = pairs
-      .slice(0, Number(isSent))
-      .flatMap(({ spec: { task } }) => [
-        ...task.container.mounts.map(({ target }) => target),
-        ...containerFilesOf(task.container).map(({ path }) => path),
-      ])
-      .flatMap((target) => pathWithin(cleanPath(mount.target), target) || []);
+    const hidden = isSent ? mountPointsIn(mount.target, plan.specOf({ service: services[0] ?? '' })) : [];
     const differing = findDifferingFiles(set, found, isSent).filter((name) => !isWithinAny(hidden, name));
     if (differing.length === 0) return [];
     const names = namePaths(differing, folderOfVolume(mount));
@@ -70,6 +63,15 @@ export async function compareDeliveries(project: ComposeProject, plan: MountPlan
     return [`${text}. That mount is writable, so the server's stay`];
   };
   return (await Promise.all([...plan.deliveries].map(compare))).flat();
+}
+
+/** The paths within a folder that the service's other mounts, secrets and configs hide. */
+function mountPointsIn(folder: string, { task: { container } }: ServiceSpec): readonly string[] {
+  const targets = [
+    ...container.mounts.map(({ target }) => target),
+    ...containerFilesOf(container).map(({ path }) => path),
+  ];
+  return targets.flatMap((target) => pathWithin(cleanPath(folder), target) || []);
 }
 
 /** `found` has the server's content by path. In a writable mount, its further files and its databases are data. */

@@ -6,7 +6,7 @@ import { get, type NodeEngine, waitUntil } from '../engines.ts';
 import { type ComposeProject, type Container, type ContainerJson, networksOf } from './project.ts';
 import type { OldNetwork } from './record.ts';
 
-/** Compose refuses a network whose key is not the one in its file, and quotes the key that it has found. */
+/** Some versions of Compose refuse a network whose key is not the one in the file, and quote the key. */
 const FENCE_KEY = 'Skep runs this project now. To go back, run: swarmctl import compose --undo';
 
 /** A start is repeated for this long, because the node releases the stack's ports after its tasks. */
@@ -25,8 +25,8 @@ export async function stopContainers({ engine, containers }: ComposeProject): Pr
 }
 
 /**
- * Replaces each of the project's networks with one that no container can join. Without its network an old container
- * cannot start, and Compose gives up before it touches one. Neither "compose down" nor a prune removes such a network.
+ * Replaces each of the project's networks with one that no container can join. Then neither an old container nor
+ * one that Compose creates can start. "docker compose down" and a prune leave such a network alone.
  */
 export async function fenceNetworks({ engine, networks }: ComposeProject): Promise<void> {
   const fence = async ({ Name }: OldNetwork): Promise<void> => {

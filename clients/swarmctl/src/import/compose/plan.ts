@@ -8,6 +8,7 @@ import {
   isOnNodeDisk,
   isSystemPath,
   ONE_OFF_LABEL,
+  OPERATION_LABEL,
   pathWithin,
   pinningOf,
   resolvePort,
@@ -44,7 +45,6 @@ export function planImport(project: ProjectFacts, specs: readonly ServiceSpec[])
     return isFree ? [] : mount.source;
   });
   const mismatches = pairs.filter(({ kind }) => kind === 'other');
-  const losesData = ({ old }: MountPair): boolean => isData(old);
   const dropped = project.containers.filter(({ runs, service }) => runs && !specOf(specs, service));
   const doubled = copies.filter((one, at) =>
     copies.slice(0, at).some(({ volume, subpath }) => volume === one.volume && isNested(subpath, one.subpath)),
@@ -56,11 +56,13 @@ export function planImport(project: ProjectFacts, specs: readonly ServiceSpec[])
     differences: [
       ...specs.flatMap((spec) => serviceDifferences(project, spec).map((text) => `${spec.annotations.name}: ${text}`)),
       ...dropped.map(({ name }) => `${name}: it stops for good, because this file and its profiles lack its service`),
-      ...mismatches.filter((pair) => !losesData(pair)).map(describeMismatch),
+      ...mismatches.filter(({ old }) => !isData(old)).map(describeMismatch),
       ...project.others.flatMap((other) => effectsOn(other, project, copies)),
     ],
     obstacles: [
-      ...mismatches.filter(losesData).map((pair) => `${describeMismatch(pair)}. Make this file mount the same.`),
+      ...mismatches
+        .filter(({ old }) => isData(old))
+        .map((pair) => `${describeMismatch(pair)}. Make this file mount the same.`),
       ...doubled.map(({ path }) => `${path} stands for several paths of the server. Give each its own in this file.`),
       ...project.containers.flatMap((one) => containerObstacle(one, specOf(specs, one.service)) ?? []),
       ...project.others.flatMap((other) => otherObstacle(other, project) ?? []),
@@ -138,9 +140,9 @@ function otherObstacle(other: ListedContainer, project: ProjectFacts): string | 
   );
 }
 
-/** What a container that is not imported will notice. */
+/** What a container that is not imported will notice. An interrupted import's helper does not count. */
 function effectsOn(other: ListedContainer, project: ProjectFacts, copies: readonly FolderCopy[]): readonly string[] {
-  if (other.State !== 'running') return [];
+  if (other.State !== 'running' || OPERATION_LABEL in other.Labels) return [];
   const isShared = (name: string): boolean =>
     !['bridge', 'host', 'none', ...project.networks.map(({ Name }) => Name)].includes(name) &&
     project.containers.some((one) => networksOf(one).includes(name));
@@ -150,13 +152,9 @@ function effectsOn(other: ListedContainer, project: ProjectFacts, copies: readon
       .filter(isShared)
       .map((name) => `${nameOf(other)}: it cannot reach the stack's tasks on the server's network ${name}`),
     ...copies
-      .filter(({ source }) => !isHelper(other) && binds.some(({ Source }) => isNested(Source, source)))
+      .filter(({ source }) => binds.some(({ Source }) => isNested(Source, source)))
       .map(({ source }) => `${nameOf(other)}: it mounts ${source}, which the stack no longer uses`),
   ];
-}
-
-function isHelper(other: ListedContainer): boolean {
-  return nameOf(other).startsWith('skep-helper-');
 }
 
 function nameOf({ Names }: ListedContainer): string {
