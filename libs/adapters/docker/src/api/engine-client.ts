@@ -98,19 +98,22 @@ export abstract class EngineClient<Request extends EngineRequest = EngineRequest
 
   /** The reply as a stream. Rejects with the engine's own reason for a status of 400 or more. */
   async open(request: Request): Promise<IncomingMessage> {
-    return this.accept((await this.send(request)).message);
+    const { message } = await this.send(request);
+    if ((message.statusCode ?? 500) >= 400) throw await this.refusalOf(message);
+    return message;
   }
 
   /** The parsed reply; undefined for an empty one. */
   async json<T>(request: Request): Promise<T> {
-    return this.readJson(await this.open(request));
+    const text = await this.read(await this.open(request));
+    return (text === '' ? undefined : this.parse(text)) as T;
   }
 
-  /** As `json`, with undefined for a 404. */
-  async find<T>(request: Request): Promise<T | undefined> {
-    const { message } = await this.send(request);
-    if (message.statusCode === 404) return void (await this.read(message));
-    return this.readJson(await this.accept(message));
+  /** As `json`, with undefined for a 404. The error of `refused` must have the `status`, as DockerError does. */
+  find<T>(request: Request): Promise<T | undefined> {
+    return this.json<T>(request).catch((error: Error & { readonly status?: number }) =>
+      error.status === 404 ? undefined : Promise.reject(error),
+    );
   }
 
   /** The raw connection of an exec or an attach. */
@@ -127,16 +130,6 @@ export abstract class EngineClient<Request extends EngineRequest = EngineRequest
 
   protected parse(text: string): unknown {
     return JSON.parse(text);
-  }
-
-  private async accept(message: IncomingMessage): Promise<IncomingMessage> {
-    if ((message.statusCode ?? 500) >= 400) throw await this.refusalOf(message);
-    return message;
-  }
-
-  private async readJson<T>(message: IncomingMessage): Promise<T> {
-    const text = await this.read(message);
-    return (text === '' ? undefined : this.parse(text)) as T;
   }
 
   private read(message: IncomingMessage): Promise<string> {
