@@ -33,6 +33,7 @@ services:${DB_SERVICE.replace('pgdata:', './db:').replace(/ +restart_policy.*\n/
     volumes: ["uploads:/uploads:ro"]
     restart: "no"
     stop_grace_period: 0s
+    deploy: { update_config: { monitor: "\${MONITOR:-1s}" } }
 networks: { default: { attachable: true } }
 volumes: { uploads: {} }
 secrets: { token: { file: ./token } }`,
@@ -149,7 +150,8 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
   });
 
   it('goes back with the writes that a stack has taken before it failed', async () => {
-    const importing = laptop('$S import compose --yes --accept-differences');
+    // The long monitor period keeps the deploy from succeeding before "check" is told to fail.
+    const importing = laptop('MONITOR=10m $S import compose --yes --accept-differences');
     await fixture.running('shop_web', 1);
     await untilWritten();
     write('server', { 'db/dump [1].sql': 'from cron', 'db/notes': 'by hand' });
