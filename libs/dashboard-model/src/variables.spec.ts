@@ -1,19 +1,13 @@
-import { changedFields } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { changeVariables, maskField } from './variables.ts';
 
 describe('variables', () => {
-  it('are masked in the differences of specs and of files, and nothing else is', () => {
-    const specOf = (image, env) => ({ task: { container: { image, env } } });
+  it('are masked in differences, and nothing else is', () => {
     const fields = [
-      ...changedFields(specOf('a', []), specOf('b', ['KEY=one=\ntwo'])),
+      { path: 'image', before: 'a', after: 'b' },
       { path: 'environment.KEY', before: 'one=two', after: '' },
     ];
-    expect(fields.map(maskField).map(({ before, after }) => [before, after])).toEqual([
-      ['a', 'b'],
-      ['', 'KEY=••••••'],
-      ['••••••', ''],
-    ]);
+    expect(fields.map(maskField)).toEqual([fields[0], { path: 'environment.KEY', before: '••••••', after: '' }]);
   });
 
   it('are set in place, added and removed, and the others stay as they are', () => {

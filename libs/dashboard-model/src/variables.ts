@@ -8,12 +8,10 @@ export function maskVariable(pair: string): string {
   return pair.replace(/=.*/s, `=${MASK}`);
 }
 
-/** Hides the values of a changed variable, by its key in a file or its path in a spec. Returns other fields as is. */
+/** Hides the values of a changed variable. Returns other keys as they are. */
 export function maskField(field: PlannedField): PlannedField {
   const { path, before, after } = field;
-  if (/\.env\[\d+\]$/.test(path)) return { path, before: maskVariable(before), after: maskVariable(after) };
-  if (path.startsWith('environment.')) return { path, before: before && MASK, after: after && MASK };
-  return field;
+  return path.startsWith('environment.') ? { path, before: before && MASK, after: after && MASK } : field;
 }
 
 export function nameOfVariable(pair: string): string {

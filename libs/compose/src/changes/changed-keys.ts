@@ -1,11 +1,13 @@
 // What differs between two specs of a service, in the keys of its file.
 import type { PlannedField, PlannedFields, ServiceSpec } from '@skep/contracts';
-import { changedFields } from '@skep/objects';
+import { changedFields, cutToChange } from '@skep/objects';
 import { type Entry, entriesOf, keyOf } from './spec-keys.ts';
 
 const KEYS_MAX = 100;
 const VALUE_LENGTH_MAX = 1_000;
 const ID_LENGTH = 12;
+/** What a new service runs, where it is reached, and what becomes of its data. */
+const OUTLINE_KEYS = /^(ports|x-routes|volumes|x-backup)(\.|$)/;
 
 /** A service of a plan or of a revision. */
 interface Changed {
@@ -14,13 +16,19 @@ interface Changed {
 }
 
 /**
- * A list has only the items that were removed and added. A key without values has changed in a way that they do not
- * show, such as their order. Networks must be given by name.
+ * A list has only the items that were removed and added, and a text of several lines only the changed lines. A key
+ * without values has changed in a way that they do not show, such as their order. Networks are shown as they are given.
  */
 export function changedKeys(before: ServiceSpec, after: ServiceSpec): readonly PlannedField[] {
   const others = (spec: ServiceSpec): readonly Entry[] => entriesOf(spec).filter(({ key }) => key !== 'image');
   const keys = [...changedImage(imageOf(before), imageOf(after)), ...compare(others(before), others(after))];
   return keys.length > 0 ? keys.slice(0, KEYS_MAX) : withoutValues(changedFields(before, after));
+}
+
+/** The main keys of a new service. */
+export function createdKeys(spec: ServiceSpec): readonly PlannedField[] {
+  const outline = entriesOf(spec).filter(({ key }) => OUTLINE_KEYS.test(key));
+  return [{ path: 'image', before: '', after: imageOf(spec).name }, ...compare([], outline)].slice(0, KEYS_MAX);
 }
 
 /** The changed keys of a Compose file. */
@@ -34,7 +42,7 @@ function compare(before: readonly Entry[], after: readonly Entry[]): readonly Pl
     const [was = [], is = []] = [olds.get(path), news.get(path)];
     if ([...was, ...is].every(({ isZero }) => isZero === true)) return [];
     const change = { path, before: textOnlyIn(was, is), after: textOnlyIn(is, was) };
-    return change.before === change.after ? [] : [{ path, before: cut(change.before), after: cut(change.after) }];
+    return change.before === change.after ? [] : cutToChange(withChangedLines(change), VALUE_LENGTH_MAX);
   });
 }
 
@@ -43,8 +51,20 @@ function textOnlyIn(entries: readonly Entry[], others: readonly Entry[]): string
   return entries.flatMap(({ text }) => (known.has(text) ? [] : [text])).join('; ');
 }
 
-function cut(text: string): string {
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text;
+/** Reduces texts of several lines to the lines that differ, each with its number. */
+function withChangedLines(field: PlannedField): PlannedField {
+  const [olds, news] = [field.before.split('\n'), field.after.split('\n')];
+  if (olds.length + news.length === 2 || field.before === '' || field.after === '') return field;
+  const shorter = Math.min(olds.length, news.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && olds[head] === news[head]) head += 1;
+  while (head + tail < shorter && olds.at(-1 - tail) === news.at(-1 - tail)) tail += 1;
+  // Lines can be compared by their position only if none was added or removed.
+  const isChanged = (lines: readonly string[], at: number): boolean =>
+    olds.length === news.length ? olds[at] !== news[at] : at >= head && at < lines.length - tail;
+  const write = (lines: readonly string[]): string =>
+    lines.flatMap((line, at) => (isChanged(lines, at) ? `line ${at + 1}: ${line}` : [])).join('\n');
+  return { path: field.path, before: write(olds), after: write(news) };
 }
 
 interface Image {

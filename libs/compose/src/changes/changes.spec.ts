@@ -1,7 +1,7 @@
-import { normaliseServiceSpec } from '@skep/objects';
+import { changedFields, normaliseServiceSpec } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { readStackFile } from '../stack/stack-file.ts';
-import { changedKeys, summariseChanges } from './index.ts';
+import { changedKeys, createdKeys, summariseChanges } from './index.ts';
 
 function specOf(keys = '', volume = '', top = '') {
   const text = `${top}
@@ -25,6 +25,35 @@ const withContainer = (spec, parts) => ({
 const pinned = (digit) => withContainer(specOf(), { imageId: `sha256:${digit.repeat(64)}` });
 
 describe('the changed keys of a service', () => {
+  it('show a change at the end of a long value, as do its fields', () => {
+    const [before, after] = ['old', 'new'].map((end) =>
+      withContainer(specOf(), { env: [`A=${'x'.repeat(2_000)}${end}`] }),
+    );
+    const texts = { before: `…${'x'.repeat(40)}old`, after: `…${'x'.repeat(40)}new` };
+    expect(changedKeys(before, after)).toEqual([{ path: 'environment.A', ...texts }]);
+    expect(changedFields(before, after)).toEqual([{ path: 'task.container.env[0]', ...texts }]);
+  });
+
+  it.each([
+    ['a b c d', 'a B c D', 'line 2: b\nline 4: d', 'line 2: B\nline 4: D'],
+    ['a b c', 'a b x c', '', 'line 3: x'],
+    ['a a a', 'a a', 'line 3: a', ''],
+    ['a b c d', 'a c b', 'line 2: b\nline 3: c\nline 4: d', 'line 2: c\nline 3: b'],
+  ])('have only the changed lines of "%s" and "%s"', (from, to, before, after) => {
+    const withLines = (words) => withContainer(specOf(), { env: [`A=${words.replaceAll(' ', '\n')}`] });
+    expect(changedKeys(withLines(from), withLines(to))).toEqual([{ path: 'environment.A', before, after }]);
+  });
+
+  it('outline a new service, without its variables', () => {
+    const keys = 'ports: ["80:80"], environment: { A: "1" }, x-routes: [{ host: shop.test, port: 80 }]';
+    expect(lines(createdKeys(specOf(keys))).sort()).toEqual([
+      'image:  > app:1',
+      'ports:  > 80:80',
+      expect.stringMatching(/^volumes: {2}> data:\/data/),
+      expect.stringMatching(/^x-routes: {2}> shop\.test/),
+    ]);
+  });
+
   it.each([
     ['', '', []],
     ['', 'image: "app:2"', ['image: app:1 > app:2']],

@@ -218,7 +218,7 @@ export {
   type RedisAddress,
   validateRedisArchive,
 } from './cluster/redis-archive.ts';
-export { changedFields } from './specs/changed-fields.ts';
+export { changedFields, cutToChange } from './specs/changed-fields.ts';
 export {
   attemptStartedAtMs,
   hasFormerImage,

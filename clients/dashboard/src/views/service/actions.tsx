@@ -1,6 +1,7 @@
+import { changedKeys } from '@skep/compose/changes';
 import type { GetServiceResponse, ServiceSpec, UpdateState, UpdateSteering } from '@skep/contracts';
 import type { ServiceSummary } from '@skep/dashboard-model';
-import { changedFields, type FormerVersion, formerVersions } from '@skep/objects';
+import { type FormerVersion, formerVersions } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
 import { Diff } from '../../components/plan.tsx';
@@ -107,7 +108,7 @@ function RollBack({ details }: { readonly details: GetServiceResponse }): VNode 
       <p>
         The service returns to version {target.version}, with the image <code>{imageOf(target.spec)}</code>.
       </p>
-      <Diff fields={changedFields(spec, restored)} />
+      <Diff fields={changedKeys(spec, restored)} />
     </Action>
   );
 }

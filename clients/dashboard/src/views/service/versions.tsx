@@ -1,5 +1,6 @@
+import { changedKeys } from '@skep/compose/changes';
 import type { Service } from '@skep/contracts';
-import { changedFields, formerVersions, STACK_LABEL } from '@skep/objects';
+import { formerVersions, STACK_LABEL } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { Action } from '../../components/action.tsx';
@@ -28,7 +29,7 @@ export function Versions({ service }: { readonly service: Service }): VNode {
       )}
       {[current, ...former].map(({ version, sinceAtMs, rolledBackTo, spec: own }, index) => {
         const older = former[index];
-        const fields = older === undefined ? [] : changedFields(older.spec, own);
+        const fields = older === undefined ? [] : changedKeys(older.spec, own);
         const origin = version === 1 ? 'The service was created.' : 'The previous version is no longer retained.';
         return (
           <li key={version} aria-label={`Version ${version}`}>
@@ -45,7 +46,7 @@ export function Versions({ service }: { readonly service: Service }): VNode {
                   title={`Roll ${spec.annotations.name} back to version ${version}?`}
                   run={() => call('rollBackService', { reference: id, toVersion: version })}
                 >
-                  <Diff fields={changedFields(spec, own)} />
+                  <Diff fields={changedKeys(spec, own)} />
                 </Action>
               )}
             </div>

@@ -4,12 +4,27 @@ import type { PlannedField } from '@skep/contracts';
 const FIELDS_MAX = 100;
 /** Longer values are cut: a plan is to be read. */
 const VALUE_LENGTH_MAX = 200;
+/** How much of a cut value is shown before its first difference. */
+const LEAD_LENGTH = 40;
 
 /** What differs between two specs, by the paths of their fields. */
 export function changedFields(before: unknown, after: unknown): readonly PlannedField[] {
   const fields: PlannedField[] = [];
   compare('', before, after, fields);
   return fields.slice(0, FIELDS_MAX);
+}
+
+/** If a value is longer than `lengthMax`, cuts both to the part in which they begin to differ. */
+export function cutToChange({ path, before, after }: PlannedField, lengthMax: number): PlannedField {
+  if (Math.max(before.length, after.length) <= lengthMax) return { path, before, after };
+  let sameLength = 0;
+  while (sameLength < before.length && before[sameLength] === after[sameLength]) sameLength += 1;
+  const start = Math.max(0, sameLength - LEAD_LENGTH);
+  const cut = (text: string): string => {
+    const part = text.slice(start, start + lengthMax).toWellFormed();
+    return `${start > 0 ? '…' : ''}${part}${start + lengthMax < text.length ? '…' : ''}`;
+  };
+  return { path, before: cut(before), after: cut(after) };
 }
 
 function compare(path: string, before: unknown, after: unknown, fields: PlannedField[]): void {
@@ -23,7 +38,7 @@ function compare(path: string, before: unknown, after: unknown, fields: PlannedF
     return;
   }
   const change = { path, before: textOf(before), after: textOf(after) };
-  if (change.before !== change.after) fields.push(change);
+  if (change.before !== change.after) fields.push(cutToChange(change, VALUE_LENGTH_MAX));
 }
 
 function isTree(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -32,6 +47,5 @@ function isTree(value: unknown): value is Readonly<Record<string, unknown>> {
 
 function textOf(value: unknown): string {
   if (value === undefined) return '';
-  const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}…` : text;
+  return typeof value === 'string' ? value : JSON.stringify(value);
 }

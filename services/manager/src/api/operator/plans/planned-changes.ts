@@ -1,5 +1,5 @@
 import { compareText, inSteps, type Steps } from '@skep/base';
-import { changedKeys } from '@skep/compose/changes';
+import { changedKeys, createdKeys } from '@skep/compose/changes';
 import type {
   Config,
   Network,
@@ -26,7 +26,6 @@ import {
   remoteHostDataOf,
   STACK_LABEL,
   TASK_STATE_RANK,
-  withoutPolicies,
 } from '@skep/objects';
 import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode, wasInterrupted } from '@skep/orchestration';
 import { bindingHostDataOf, causesOf, VolumeNeeds } from '@skep/scheduling';
@@ -198,8 +197,7 @@ function plannedService(
     deed,
     fields: isChanged ? changedFields(named(before.spec), named(after.spec)) : [],
     ...(isChanged && { fileKeys: { items: changedKeys(named(before.spec), named(after.spec)) } }),
-    ...(before === undefined &&
-      after?.spec.backups && { fileKeys: { items: changedKeys(withoutPolicies(after.spec), after.spec) } }),
+    ...(deed === 'create' && { fileKeys: { items: createdKeys(named(service.spec)) } }),
     tasks: slots.slice(0, TASKS_LISTED_MAX),
     taskCount: slots.length,
     ...(restartCount === 0 ? {} : { restartCount }),
