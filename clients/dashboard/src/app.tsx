@@ -5,7 +5,7 @@ import { Link, Route, Router, Switch, useLocation } from 'wouter-preact';
 import { formatTime } from './components/format.ts';
 import { NotFound, Notice, Spinner } from './components/layout.tsx';
 import { hasRole, isLoaded, staleness, user } from './session/cluster.ts';
-import { loggedOutReason, logOut } from './session/login.ts';
+import { linkRefusal, loggedOutReason, logOut } from './session/login.ts';
 import { Audit } from './views/audit.tsx';
 import { Deploy } from './views/deploy.tsx';
 import { Events } from './views/events.tsx';
@@ -47,6 +47,7 @@ export function App(): VNode {
         <Sidebar />
         <main>
           <StaleBanner />
+          <LinkRefusal />
           {isLoaded.value ? <Routes /> : <Spinner>Connecting to the cluster…</Spinner>}
         </main>
       </div>
@@ -132,6 +133,18 @@ function StaleBanner(): VNode | null {
         {stale.sinceAtMs > 0 && ` from ${formatTime(stale.sinceAtMs)}`}.
       </Notice>
     </div>
+  );
+}
+
+/** It is shown until the user goes to another view. */
+function LinkRefusal(): VNode | null {
+  const [location] = useLocation();
+  useEffect(() => () => void (linkRefusal.value = ''), [location]);
+  if (linkRefusal.value === '' || user.value === undefined) return null;
+  return (
+    <Notice tone="warn">
+      {linkRefusal.value} You are still logged in as {user.value.name}.
+    </Notice>
   );
 }
 

@@ -9,6 +9,9 @@ const TOKEN_KEY = 'skep-session';
 /** Why the page has no session; undefined while it has one, or is getting one. */
 export const loggedOutReason = signal<string | undefined>(undefined);
 
+/** Why the login link was refused, if an earlier session goes on instead. */
+export const linkRefusal = signal('');
+
 let disconnect = (): void => undefined;
 
 /** Uses the login link in the address, or else the stored session. */
@@ -23,6 +26,7 @@ export async function startSession(): Promise<void> {
   forgetCluster();
   const token = localStorage.getItem(TOKEN_KEY);
   loggedOutReason.value = token === null ? refusal : undefined;
+  linkRefusal.value = refusal;
   if (token !== null) disconnect = keepConnected(token, () => endSession(refusal || 'Your session has ended.'));
 }
 
