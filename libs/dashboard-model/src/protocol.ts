@@ -120,13 +120,16 @@ export interface StackFileRequest {
   readonly attachments: readonly { readonly name: string; readonly content: string }[];
   readonly prune: boolean;
   readonly pinImages: boolean;
+  /** That of the plan which the user has seen. A deploy is refused if it would do anything else to a service. */
+  readonly planDigest?: string | undefined;
 }
 
-/** With problems, nothing was planned or changed. */
+/** With problems, nothing was changed. A deploy that would not follow its plan has a problem and the new plan. */
 export interface StackOutcome {
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
   readonly plan?: PlanChangesResponse;
+  readonly planDigest?: string;
 }
 
 export type TerminalInput = { readonly text: string } | { readonly columns: number; readonly rows: number };

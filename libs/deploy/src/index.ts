@@ -6,7 +6,7 @@ export { DeployError, type Problem } from './problems.ts';
 export { type DeployOptions, deployStack, planStack, type StackRequest } from './stack-deploy.ts';
 export { removeStacks } from './stack-removal.ts';
 export type { Step } from './steps.ts';
-export type { Stacks } from './deploy-lease.ts';
+export type { RevisionOptions, Stacks } from './deploy-lease.ts';
 export { findMissingVolumes } from './external-volumes.ts';
 export { findIgnoredPlatforms } from './platforms.ts';
 export { findLostVariables, type VariableUse } from './variables.ts';

@@ -22,7 +22,7 @@ export interface DeployOptions {
   /** Waits for the verdict on `release`, or for each service if nothing was changed. Throws unless it succeeds. */
   readonly wait?: (applied: readonly AppliedService[], release: StackRevision | undefined) => Promise<void>;
   /** Runs under the lease right before the first change, if there is one. If it throws, no revision remains. */
-  readonly beforeChange?: () => Promise<void>;
+  readonly beforeChange?: (dryRun: PlanChangesResponse) => Promise<void>;
   readonly revision: RevisionOptions;
 }
 
@@ -88,7 +88,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
     }
     for (const message of checked.dryRun.volumeWarnings?.items ?? []) onStep({ kind: 'warning', message });
     if (options.beforeChange !== undefined && changesAnything(checked)) {
-      await options.beforeChange();
+      await options.beforeChange(checked.dryRun);
       lease.mustHold();
     }
     ending = 'failed';

@@ -11,11 +11,13 @@ export interface RecordedFile {
   readonly notes: readonly string[];
 }
 
-/** The stack's newest Compose file, ready to be deployed again. */
+/** The stack's newest Compose file that was not rolled back, ready to be deployed again. */
 export async function loadRecordedFile(stack: string): Promise<RecordedFile> {
   const { revisions } = await call('listRevisions', { stack });
   const newestNumber = revisions[0]?.number ?? 0;
-  for (const { number } of revisions) {
+  for (const { number } of revisions.toSorted(
+    (a, b) => Number(a.rolledBack === true) - Number(b.rolledBack === true),
+  )) {
     const found = await call('getRevisionFile', { stack, number }).catch((error: unknown) => {
       if (!(error instanceof CallError) || error.code !== 'failed-precondition') throw error;
     });
@@ -32,8 +34,7 @@ export async function loadRecordedFile(stack: string): Promise<RecordedFile> {
       usedFileIds: new Set(services.flatMap(({ fileIds }) => fileIds)),
     });
     const origin = `This is the file of revision ${number}, with its variables filled in. Write $$ for a dollar sign.`;
-    const gap =
-      number === newestNumber ? [] : ['Later revisions have no file. The plan shows what a deploy would undo.'];
+    const gap = number === newestNumber ? [] : ['Later revisions were rolled back, or have no file.'];
     const text = stringify(model, { aliasDuplicateObjects: false, lineWidth: 0, compat: 'yaml-1.1' });
     return { text, newestNumber, notes: [origin, ...gap, ...notes] };
   }

@@ -1,3 +1,4 @@
+import { FORCED_UPDATE } from '@skep/compose/changes';
 import { lineNotesOf, type StackFileRequest, type StackOutcome } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
@@ -7,8 +8,9 @@ import { useParameter } from '../components/filter.tsx';
 import { Empty, Loaded, Notice, Page, Section, Spinner, Warnings } from '../components/layout.tsx';
 import { Plan } from '../components/plan.tsx';
 import { useReveal } from '../components/reveal.tsx';
-import { hasRole } from '../session/cluster.ts';
-import { useLoad } from '../session/hooks.ts';
+import { cluster, hasRole } from '../session/cluster.ts';
+import { readDraft, saveDraft } from '../session/drafts.ts';
+import { useCall, useLoad } from '../session/hooks.ts';
 import { loadRecordedFile, type RecordedFile } from '../session/recorded-file.ts';
 import { call } from '../session/socket.ts';
 
@@ -45,11 +47,11 @@ function RecordedEditor({ stack }: { readonly stack: string }): VNode {
 
 function Editor({ stack, recorded }: { readonly stack: string; readonly recorded?: RecordedFile }): VNode {
   const [, navigate] = useLocation();
-  // A draft belongs to one revision, so it cannot undo a later deploy.
-  const draftKey = `stack-file:${stack}/${recorded?.newestNumber ?? 0}`;
+  const { text: original = '', newestNumber = 0 } = recorded ?? {};
+  const draft = readDraft(stack);
   const [request, setRequest] = useState<StackFileRequest>({
-    ...{ stack, attachments: [], prune: false, pinImages: true },
-    text: sessionStorage.getItem(draftKey) ?? recorded?.text ?? '',
+    ...{ attachments: [], prune: false, pinImages: true },
+    ...{ stack: draft?.stack ?? stack, text: draft?.text ?? original },
   });
   // An outcome belongs to one request, so only what was planned can be deployed.
   const [answer, setAnswer] = useState<{ readonly request: StackFileRequest; readonly outcome?: StackOutcome }>();
@@ -61,14 +63,20 @@ function Editor({ stack, recorded }: { readonly stack: string; readonly recorded
     // The editor scrolls to a problem that has a line.
     if (outcome !== undefined && notes[0]?.tone !== 'bad') result.current?.scrollIntoView({ block: 'nearest' });
   }, [outcome]);
-  const change = (fields: Partial<StackFileRequest>): void => setRequest((before) => ({ ...before, ...fields }));
+  const change = (fields: Partial<StackFileRequest>): void =>
+    setRequest((before) => {
+      const next = { ...before, ...fields };
+      const baseNumber = readDraft(stack)?.baseNumber ?? newestNumber;
+      saveDraft(stack, next.text === original ? undefined : { stack: next.stack, text: next.text, baseNumber });
+      return next;
+    });
   const send = async (method: 'planStack' | 'deployStack'): Promise<void> => {
     if (isBusy) return;
     setAnswer({ request });
-    const found = await submit(method, request, draftKey);
+    const found = await submit(method, { ...request, planDigest: outcome?.planDigest });
     setAnswer({ request, outcome: found });
     if (method !== 'deployStack' || found.problems.length > 0) return;
-    sessionStorage.removeItem(draftKey);
+    saveDraft(stack, undefined);
     navigate(`/stacks/${request.stack}`);
   };
   const plan = (event: SubmitEvent): void => {
@@ -82,6 +90,12 @@ function Editor({ stack, recorded }: { readonly stack: string; readonly recorded
   );
   return (
     <>
+      {draft !== undefined && draft.baseNumber !== newestNumber && (
+        <Notice tone="warn">
+          You began these changes before revision {newestNumber}. The plan shows what a deploy would undo.
+        </Notice>
+      )}
+      {original !== '' && <Differences stack={stack} text={original} />}
       <form class="fields" onSubmit={plan}>
         {recorded === undefined ? (
           <label>
@@ -131,14 +145,8 @@ function Editor({ stack, recorded }: { readonly stack: string; readonly recorded
           <button type="submit" aria-disabled={isBusy}>
             Show plan
           </button>
-          {recorded?.text && recorded.text !== request.text && (
-            <button
-              type="button"
-              onClick={() => {
-                sessionStorage.removeItem(draftKey);
-                change({ text: recorded.text });
-              }}
-            >
+          {original !== request.text && (
+            <button type="button" onClick={() => change({ text: original })}>
               Discard my changes
             </button>
           )}
@@ -163,17 +171,37 @@ function Editor({ stack, recorded }: { readonly stack: string; readonly recorded
   );
 }
 
-async function submit(
-  method: 'planStack' | 'deployStack',
-  request: StackFileRequest,
-  draftKey: string,
-): Promise<StackOutcome> {
+/** Where the stack's services differ from its recorded file, as after scaling or a rollback of one of them. */
+function Differences({ stack, text }: { readonly stack: string; readonly text: string }): VNode | null {
+  const versions = [...cluster().services.values()].flatMap((one) =>
+    one.stack === stack ? `${one.id} ${one.releasedAtMs} ${one.replicas}` : [],
+  );
+  const request = { stack, text, attachments: [], prune: true, pinImages: false };
+  const services = useCall('planStack', request, versions.join()).value?.plan?.services ?? [];
+  const differing = services.flatMap(({ name, deed, fields }) => {
+    if (deed === 'create') return `${name} does not exist`;
+    if (deed === 'remove') return `${name} is not in the file`;
+    const keys = fields.map(({ path }) => path).filter((key) => key !== FORCED_UPDATE);
+    return keys.length === 0 ? [] : `${name}: ${keys.join(', ')}`;
+  });
+  if (differing.length === 0) return null;
+  return (
+    <Notice tone="warn">
+      <strong>The services differ from this file.</strong> To keep a change, make it here too. The plan has the values.
+      <ul>
+        {differing.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </ul>
+    </Notice>
+  );
+}
+
+async function submit(method: 'planStack' | 'deployStack', request: StackFileRequest): Promise<StackOutcome> {
   try {
     if (JSON.stringify(request).length > REQUEST_LENGTH_MAX) {
       throw new Error('The files have more than 2 MB together. Use "swarmctl stack deploy".');
     }
-    // For this tab only, since a file can hold passwords.
-    sessionStorage.setItem(draftKey, request.text);
     return await call(method, request);
   } catch (error) {
     return { problems: [(error as Error).message], warnings: [] };

@@ -140,7 +140,7 @@ export function Origin({ revision }: { readonly revision: StackRevision }): VNod
 
 function RollbackPreview({ stack, number }: { readonly stack: string; readonly number: number }): VNode {
   return (
-    <Loaded from={useCall('getRevisionChanges', { stack, number, asRollback: true })}>
+    <Loaded from={useCall('getRevisionChanges', { stack, number, asRollback: true }, useTick(POLL_PERIOD_MS))}>
       {(found) => <Changes {...found} unknown="This revision was too large to be recorded." />}
     </Loaded>
   );

@@ -1,5 +1,5 @@
-import { randomUUID } from 'node:crypto';
-import type { ResolveImageResponse } from '@skep/contracts';
+import { hash, randomUUID } from 'node:crypto';
+import type { PlanChangesResponse, ResolveImageResponse } from '@skep/contracts';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import {
   DeployError,
@@ -8,6 +8,7 @@ import {
   findMissingVolumes,
   type ImageResolver,
   planStack,
+  type RevisionOptions,
   type StackRequest,
   type Stacks,
   type VariableUse,
@@ -28,42 +29,61 @@ const threads = new StackReaders();
 type StackCall = PageCall<StackOutcome>;
 type Source = { readonly file: object; readonly variables: readonly VariableUse[] };
 type Readers = Pick<StackReaders, 'read'>;
+type Planned = Pick<StackOutcome, 'plan' | 'planDigest'>;
+
+class OutdatedPlan extends Error {}
 
 export const plan: PageHandler<'planStack'> = (request, call) =>
-  withStack(request, call, { readers: threads, isPlan: true }, async (control, stack) => ({
-    plan: inFileKeys(await planStack(control, stack, clientOf<Stacks>(call, 'Stacks'))),
-  }));
+  withStack(request, call, { readers: threads, isPlan: true }, (control, stack) => planFor(call, control, stack));
 
 export const deploy = (request: StackFileRequest, call: StackCall, readers: Readers = threads): Promise<void> =>
   withStack(request, call, { readers, isPlan: false }, async (control, stack, warnings, source) => {
-    await deployStack(control, stack, {
-      revision: {
-        ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), ...source, rollbackOnFailure: false },
-        timeoutMs: DEPLOY_TIMEOUT_MS,
-        sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
-        onBusy: ({ user }, migration) => {
-          const work = migration
-            ? `The migration ${migration} is running`
-            : `${user || 'The leader'} is deploying this stack`;
-          const message = `${work}. Try again when that has ended.`;
-          throw new DeployError([{ kind: 'refused', message }]);
+    try {
+      await deployStack(control, stack, {
+        revision: { ...revisionOptions(call), ...source },
+        beforeChange: async (dryRun) => {
+          if (request.planDigest !== undefined && request.planDigest !== digestOf(dryRun)) throw new OutdatedPlan();
         },
-      },
-      onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
-    });
-    return {};
+        onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
+      });
+      return {};
+    } catch (error) {
+      if (!(error instanceof OutdatedPlan)) throw error;
+      const problem = 'Nothing was deployed, because the stack or an image has changed since your plan. Read this one.';
+      return { problems: [problem], ...(await planFor(call, control, stack)) };
+    }
   });
+
+async function planFor(call: StackCall, control: Control, stack: StackRequest): Promise<Planned> {
+  const found = await planStack(control, stack, clientOf<Stacks>(call, 'Stacks'));
+  return { plan: inFileKeys(found), planDigest: digestOf(found) };
+}
+
+/** Covers what a deploy does to services. Where their tasks go may change in the meantime. */
+function digestOf({ services }: PlanChangesResponse): string {
+  const changes = services.flatMap(({ name, deed, fields }) => (deed === 'affect' ? [] : { name, deed, fields }));
+  return hash('sha256', JSON.stringify(changes));
+}
+
+function revisionOptions(call: StackCall): RevisionOptions {
+  return {
+    ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), rollbackOnFailure: false },
+    timeoutMs: DEPLOY_TIMEOUT_MS,
+    sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
+    onBusy: ({ user }, migration) => {
+      const work = migration
+        ? `The migration ${migration} is running`
+        : `${user || 'The leader'} is deploying this stack`;
+      throw new DeployError([{ kind: 'refused', message: `${work}. Try again when that has ended.` }]);
+    },
+  };
+}
 
 async function withStack(
   request: StackFileRequest,
   call: StackCall,
   { readers, isPlan }: { readonly readers: Readers; readonly isPlan: boolean },
-  use: (
-    control: Control,
-    stack: StackRequest,
-    warnings: string[],
-    source: Source,
-  ) => Promise<Pick<StackOutcome, 'plan'>>,
+  use: (control: Control, stack: StackRequest, warnings: string[], source: Source) => Promise<Partial<StackOutcome>>,
 ): Promise<void> {
   // An empty plan is refused, and audited, for a role that may not deploy.
   const caller = await call.api.Users.getCaller({}, call.context);
@@ -87,7 +107,7 @@ async function withStack(
     const problems = [...(stack.problems ?? []), ...lost, ...missing];
     const onNotice = (text: string): void => void warnings.push(text);
     const outcome = await use(control, { ...stack, resolveImage, problems, onNotice }, warnings, { file, variables });
-    await call.send({ problems: [], warnings, ...outcome });
+    await call.send({ problems: [], warnings: [...new Set(warnings)], ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;
     const problems = error.problems.map(({ message }) => withoutDirectory(message));
