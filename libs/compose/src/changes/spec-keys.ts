@@ -31,7 +31,7 @@ import { formatAffinity } from '../values/affinity.ts';
 import { formatDevice, formatDeviceRequest } from '../values/device.ts';
 import { formatNodeDown } from '../values/node-down.ts';
 import { formatRoute } from '../values/route.ts';
-import { formatSecurity } from '../values/security-option.ts';
+import { formatSecurity } from '../values/security-text.ts';
 import { formatCpus } from '../values/size.ts';
 import { writeCommand, writeFile, writeMount, writePort, writeShellCommand, writeText } from './value-texts.ts';
 

@@ -32,11 +32,11 @@ export { REBALANCE_MODES } from './rebalance.ts';
 export { formatRoute, parseRoute, parseRouteList } from './route.ts';
 export {
   PLAIN_SECURITY,
-  formatSecurity,
   parseSecurityOption,
   parseSecurityRemoval,
   securityOrNone,
 } from './security-option.ts';
+export { formatSecurity } from './security-text.ts';
 export { parseShellWords } from './shell-words.ts';
 export { formatCpus, parseBytes, parseCpus } from './size.ts';
 export { FILE_BYTES_MAX } from '../source/limits.ts';

@@ -60,19 +60,6 @@ export function securityOrNone(security: SecurityConfig): SecurityConfig | undef
   return isPlain ? undefined : security;
 }
 
-export function formatSecurity(security: SecurityConfig | undefined): string {
-  if (security === undefined) return '';
-  const { seccomp, appArmor } = security;
-  return [
-    security.noNewPrivileges ? 'no-new-privileges' : '',
-    seccomp === undefined ? '' : `seccomp=${seccomp.mode}`,
-    appArmor === undefined ? '' : `apparmor=${appArmor.profile || appArmor.mode}`,
-    ...security.labelOptions.map((option) => `label=${option}`),
-  ]
-    .filter((part) => part !== '')
-    .join(' ');
-}
-
 function toConfinement(given: string): Confinement {
   return given === 'unconfined' || given === 'default'
     ? { mode: given, profile: '' }
