@@ -5,6 +5,7 @@ import { useSearch } from 'wouter-preact';
 import { useStream } from '../session/hooks.ts';
 import { openCall, type ResponseOf } from '../session/socket.ts';
 import { useFilter, useParameter } from './filter.tsx';
+import { formatTime } from './format.ts';
 import { Loaded, Notice } from './layout.tsx';
 import { LogLine, LogLines, sourceOf } from './log-lines.tsx';
 
@@ -116,7 +117,9 @@ function withResponses(before: Log, responses: readonly Log[]): Log {
     .slice(-KEPT_LINES_MAX);
   let length = 0;
   const lastDropped = lines.findLastIndex(({ text }) => (length += text.length) > KEPT_LENGTH_MAX);
-  const warning = responses.findLast((response) => response.warning !== '')?.warning ?? before.warning;
+  // It stays on the screen after its cause has ended, so it says when it was true.
+  const latest = responses.findLast((response) => response.warning !== '');
+  const warning = latest === undefined ? before.warning : `At ${formatTime(Date.now())}: ${latest.warning}`;
   return { lines: lines.slice(lastDropped + 1), warning };
 }
 

@@ -126,6 +126,7 @@ class Publication {
       lines,
       finishedTaskIds: rest.finishedTaskIds ?? [],
       warnings: rest.warnings ?? [],
+      missingContainers: rest.missingContainers,
     });
     this.wake();
   }
@@ -215,6 +216,19 @@ describe('a subscription without follow', () => {
     await pass(NODE_ANSWER_MS_MAX + 100);
     await silent.outcome;
     expect(silent.texts()).toEqual(['! node w1 does not answer']);
+  });
+
+  it('warns about a missing container only if its task is kept', async () => {
+    const taskIds = [putTask('t1', 'w1'), putTask('t2', 'w1')];
+    const w1 = listen('w1');
+    const { outcome, texts } = subscribe();
+    await pass(100);
+    putTask('t1', 'w1', { desiredState: 'remove' });
+    const batch = { finishedTaskIds: taskIds, warnings: ['t1 is gone', 't2 is gone'], missingContainers: { taskIds } };
+    new Publication('w1', idOf(w1.received)).send('', [], batch);
+    await pass(100);
+    await outcome;
+    expect(texts()).toEqual(['! node w1: t2 is gone']);
   });
 
   it('makes a reconnected node resume after the last line that it sent', async () => {

@@ -213,7 +213,11 @@ export class LogSubscriptionStream {
     for (const [index, warning] of batch.warnings.entries()) {
       const text = `node ${this.nameOf(nodeId)}: ${warning.slice(0, WARNING_LENGTH_MAX)}`;
       const missingTaskId = batch.finishedTaskIds.find((id) => id === batch.missingContainers?.taskIds[index]);
-      await this.dependencies.out.write({ lines: [], warning: text, missingTaskId });
+      // A container goes with its task, as when an update pushes that out of the task history.
+      const isRemoved = (id: string): boolean =>
+        (this.dependencies.view.get('task', id)?.desiredState ?? 'remove') === 'remove';
+      const isExpected = missingTaskId !== undefined && isRemoved(missingTaskId);
+      await this.dependencies.out.write({ lines: [], warning: isExpected ? '' : text, missingTaskId });
     }
     // Wake the loop only now, so that it cannot end the stream before a finished task's last lines are written.
     if (batch.finishedTaskIds.length > 0) this.notify();

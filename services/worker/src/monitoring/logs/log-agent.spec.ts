@@ -229,6 +229,15 @@ describe('the log agent', () => {
     expect(broker.texts()).toEqual(['a', 'b', 'c']);
   });
 
+  it.each(['conflict', 'not-found'])('takes %s for a container that is being removed', async (code) => {
+    engine.scripts.set('t1', async function* () {
+      yield piece('a', 1);
+      throw new EngineError(code, 'dead or marked for removal', 'terminal');
+    });
+    await broker.tell(subscription([task('t1')]));
+    await expect.poll(() => broker.batches.flatMap((batch) => batch.missingContainers?.taskIds ?? [])).toEqual(['t1']);
+  });
+
   it('says why a log cannot be read', async () => {
     engine.scripts.set('t1', async function* () {
       yield piece('a', 1);

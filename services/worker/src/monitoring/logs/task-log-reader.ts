@@ -36,12 +36,11 @@ export async function readTaskLog(
   const { task, follow, put, signal } = options;
   const point = new ResumePoint(task);
   const wanted = { follow, ...(task.details === true ? { details: true } : {}) };
+  const missing = { warning: `the container of task ${task.taskId} no longer exists`, isContainerMissing: true };
   for (;;) {
     try {
       const container = await findContainer(dependencies, task.taskId, signal);
-      if (container === undefined) {
-        return { warning: `the container of task ${task.taskId} no longer exists`, isContainerMissing: true };
-      }
+      if (container === undefined) return missing;
       // A one-off command's output is only for the client that is attached to it.
       if (isOneOffContainer(container)) return undefined;
       for await (const piece of dependencies.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
@@ -54,6 +53,8 @@ export async function readTaskLog(
       if ((await findContainer(dependencies, task.taskId, signal))?.status !== 'running') return undefined;
     } catch (error) {
       if (signal.aborted) return undefined;
+      // The engine answers with a conflict while it removes the container.
+      if (error instanceof EngineError && (error.code === 'not-found' || error.code === 'conflict')) return missing;
       if (!follow || !isTemporary(error)) {
         return { warning: `cannot read the log of task ${task.taskId}: ${messageOf(error)}` };
       }
