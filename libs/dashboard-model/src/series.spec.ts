@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { extendSeries, presentPoint, settledAtMs, splitAtGaps } from './series.ts';
+import { extendSeries, presentPoint, settledAtMs, spanFor, splitAtGaps, totalsSince } from './series.ts';
 
 const at = (...seconds) => seconds.map((second) => ({ atMs: second * 1_000 }));
 
@@ -10,6 +10,25 @@ describe('a series', () => {
 
   it('has no present figure once measuring has stopped', () => {
     expect([40_000, 90_000].map((endAtMs) => presentPoint(at(15, 30), endAtMs))).toEqual([...at(30), undefined]);
+  });
+
+  it.each([
+    [15, 44, 2],
+    [15, 45, 1],
+    [300, 610, 2],
+    [300, 700, 1],
+  ])('counts steps of %i s since second %i, of which one may begin up to 15 s earlier', (step, since, count) => {
+    const traffic = { requestCount: 10, clientErrorCount: 2, serverErrorCount: 1 };
+    const points = at(step, 2 * step, 3 * step, 4 * step).map((point) => ({ ...point, traffic }));
+    expect(totalsSince({ series: [{ points }], stepMs: step * 1_000 }, since * 1_000)).toEqual({
+      requestCount: 10 * count,
+      clientErrorCount: 2 * count,
+      serverErrorCount: count,
+    });
+  });
+
+  it('is read in the finest span that reaches back to a time', () => {
+    expect([0.5, 2, 30, 200].map((hours) => spanFor(hours * 3_600_000))).toEqual(['hour', 'day', 'week', undefined]);
   });
 
   it('replaces its unfinished step, and drops what has left the span', () => {

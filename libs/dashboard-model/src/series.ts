@@ -1,4 +1,4 @@
-import type { GetSeriesResponse } from '@skep/contracts';
+import type { GetSeriesResponse, SeriesSpan, SeriesTraffic } from '@skep/contracts';
 
 interface Timed {
   readonly atMs: number;
@@ -8,6 +8,8 @@ interface Timed {
 const GAP_STEPS = 1.5;
 /** A point can take this long to reach the manager that serves the page. */
 const ARRIVAL_MS = 30_000;
+const FINEST_STEP_MS = 15_000;
+const SPAN_HOURS = { hour: 1, day: 24, week: 7 * 24 };
 
 /** Divides points where one is missing, so that no line is drawn over a time that was not measured. */
 export function splitAtGaps<T extends Timed>(points: readonly T[], stepMs: number): readonly (readonly T[])[] {
@@ -37,4 +39,22 @@ export function extendSeries(before: GetSeriesResponse, next: GetSeriesResponse)
     points: [...(before.series[at]?.points.filter(isKept) ?? []), ...points],
   }));
   return { ...next, series };
+}
+
+export type TrafficTotals = Pick<SeriesTraffic, 'requestCount' | 'clientErrorCount' | 'serverErrorCount'>;
+
+/** Of a series' whole steps since a time. A step that began up to 15 s earlier counts, so the finest span misses none. */
+export function totalsSince({ series, stepMs }: GetSeriesResponse, sinceAtMs = 0): TrafficTotals {
+  const points = series[0]?.points.filter(({ atMs }) => atMs - stepMs > sinceAtMs - FINEST_STEP_MS) ?? [];
+  const sum = (key: keyof TrafficTotals): number => points.reduce((all, one) => all + (one.traffic?.[key] ?? 0), 0);
+  return {
+    requestCount: sum('requestCount'),
+    clientErrorCount: sum('clientErrorCount'),
+    serverErrorCount: sum('serverErrorCount'),
+  };
+}
+
+/** The span with the shortest steps that reaches back so far. */
+export function spanFor(ageMs: number): SeriesSpan | undefined {
+  return (['hour', 'day', 'week'] as const).find((span) => ageMs < SPAN_HOURS[span] * 3_600_000);
 }

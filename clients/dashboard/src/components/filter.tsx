@@ -57,7 +57,11 @@ export function usePeriod(): { readonly field: VNode; readonly sinceAtMs: number
   return { field, sinceAtMs: useMemo(() => Date.now() - spanMs, [spanMs]) };
 }
 
-const SPANS: Readonly<Record<SeriesSpan, string>> = { hour: 'Last hour', day: 'Last 24 hours', week: 'Last 7 days' };
+export const SPANS: Readonly<Record<SeriesSpan, string>> = {
+  hour: 'Last hour',
+  day: 'Last 24 hours',
+  week: 'Last 7 days',
+};
 
 /** A choice of how far back the page's charts reach. */
 export function useSpan(): { readonly field: VNode; readonly span: SeriesSpan } {

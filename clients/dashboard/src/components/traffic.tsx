@@ -1,13 +1,14 @@
 import type { FailedRequest, SeriesPoint, SeriesSubject } from '@skep/contracts';
+import { spanFor, totalsSince, type TrafficTotals } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useCall } from '../session/hooks.ts';
 import { useTick } from '../session/polling.ts';
 import { useSeries } from '../session/series.ts';
 import { Chart, type Mark, type Timeline } from './chart.tsx';
-import { useSpan } from './filter.tsx';
-import { formatDuration, formatPerSecond, formatTime } from './format.ts';
-import { Empty, Loaded, Section, useFirst, Warnings } from './layout.tsx';
+import { SPANS, useSpan } from './filter.tsx';
+import { countOf, formatDuration, formatPerSecond, formatShare, formatTime } from './format.ts';
+import { Empty, Facts, Loaded, Section, useFirst, Warnings } from './layout.tsx';
 import { Badge } from './status.tsx';
 import { Table } from './table.tsx';
 
@@ -25,6 +26,13 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
   const isStack = subject.kind === 'stack-traffic';
   const selection = isStack ? { services: [], stack: subject.id } : { services: [subject.id] };
   const failures = useCall('listFailedRequests', selection, useTick());
+  const period = useSeries(span, [subject]);
+  const [release] = releases;
+  const releaseSpan = release && spanFor((period.value?.endAtMs ?? 0) - release.atMs);
+  const other = useSeries(releaseSpan ?? span, releaseSpan === undefined || releaseSpan === span ? [] : [subject]);
+  const recent = releaseSpan && (releaseSpan === span ? period : other).value;
+  const sinceRelease =
+    release && recent ? [[`Since ${release.label}`, describeTotals(totalsSince(recent, release.atMs))] as const] : [];
   const actions = (
     <div class="toolbar">
       <span class="muted">Dashed lines mark {isStack ? 'revisions' : 'versions'}.</span>
@@ -35,7 +43,8 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
     <>
       <Section title="Traffic" actions={actions}>
         <Warnings texts={failures.value?.warnings} />
-        <Loaded from={useSeries(span, [subject])}>
+        {period.value && <Facts facts={[[SPANS[span], describeTotals(totalsSince(period.value))], ...sinceRelease]} />}
+        <Loaded from={period}>
           {({ series, warning, ...times }) => (
             <>
               <Warnings texts={[warning].filter(Boolean)} />
@@ -50,6 +59,18 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
       <Section title="Failed requests">
         <Loaded from={failures}>{({ requests }) => <FailedRequests requests={requests} />}</Loaded>
       </Section>
+    </>
+  );
+}
+
+function describeTotals({ requestCount, clientErrorCount, serverErrorCount }: TrafficTotals): VNode {
+  const share = serverErrorCount === 0 ? '' : ` (${formatShare(serverErrorCount / requestCount)})`;
+  return (
+    <>
+      {countOf(requestCount, 'request')}
+      <p class="muted">
+        {serverErrorCount.toLocaleString()} with 5xx{share}, {clientErrorCount.toLocaleString()} with 4xx
+      </p>
     </>
   );
 }
@@ -102,6 +123,7 @@ function FailedRequests({ requests }: { readonly requests: readonly FailedReques
         rows={shown}
         empty={<p class="muted">The present leader knows of no recent answer with 5xx.</p>}
         columns={[
+          ['First', ({ firstAtMs = 0 }) => <time>{formatTime(firstAtMs)}</time>],
           ['Latest', ({ atMs }) => <time>{formatTime(atMs)}</time>],
           ['Status', ({ status }) => <Badge tone="bad">{status}</Badge>],
           ['Count', ({ count }) => count.toLocaleString()],

@@ -204,6 +204,11 @@ export interface VolumeBackupStatus {
   readonly stackSchedule?: BackupScheduleStatus;
   /** What `error` quotes. */
   readonly quoted?: QuotedOutput;
+  /**
+   * The time that the repository has for the latest successful backup, which is by its node's clock. Unset until the
+   * repository has been listed after that backup.
+   */
+  readonly takenAtMs?: number;
 }
 
 export interface VerificationStatus {

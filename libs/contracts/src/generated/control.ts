@@ -293,6 +293,8 @@ export interface ServiceStatus {
   readonly state?: ServiceState;
   /** Set if `spec.run_once` is true, or is true by default. */
   readonly runsOnce?: boolean;
+  /** Those of `running_tasks` that may have ended unnoticed, because their node's worker is stopped. Unset if none. */
+  readonly unknownTasks?: number;
 }
 
 export interface ListServicesRequest {
@@ -723,7 +725,7 @@ export interface PlannedObstacle {
 export interface PlannedField {
   /** The field's path in the spec: task.container.image. */
   readonly path: string;
-  /** As text. Empty if the field is unset. */
+  /** As text. Empty if the field is unset. Long values are cut to the part in which they begin to differ. */
   readonly before: string;
   readonly after: string;
 }
@@ -753,7 +755,8 @@ export interface PlannedService {
   readonly warning?: string;
   /**
    * `fields` for people: each path is a key of the Compose file, such as environment.LEVEL. A list has only its removed
-   * and added items. A new service has only its backup policies. Unset if there are none.
+   * and added items, and a text of several lines only the changed ones. A new service has its image, ports, routes,
+   * volumes and backup policies. Unset if there are none.
    */
   readonly fileKeys?: PlannedFields;
   /** For people: who writes to its volumes at the same time. Unset if it writes to none, or is removed. */

@@ -80,4 +80,8 @@ export interface SeriesTraffic {
   /** Response times. Unset if none was measured. */
   readonly medianMs?: number;
   readonly p95Ms?: number;
+  /** The numbers behind the three rates. */
+  readonly requestCount: number;
+  readonly clientErrorCount: number;
+  readonly serverErrorCount: number;
 }

@@ -84,6 +84,8 @@ export interface FailedRequest {
   readonly taskName: string;
   /** The stack's revision that the task came from. Unset if none that is kept has the task's spec. */
   readonly revision?: number;
+  /** When the leader heard of the first. */
+  readonly firstAtMs?: number;
 }
 
 /**

@@ -57,7 +57,7 @@ export interface LocalVolume {
   /** Names of the services and standalone containers that mount it. */
   readonly services: readonly string[];
   readonly containers: readonly string[];
-  /** Unset if the present repository has no backup of it. */
+  /** When its last backup was taken. Unset if the present repository has none. */
   readonly backedUpAtMs?: number;
   /** What to do about its state. Empty if nothing is needed. */
   readonly remedy: string;
@@ -72,7 +72,7 @@ export interface LocalVolume {
   readonly doubt?: string;
   /** Its latest verification failed. */
   readonly verificationFailed?: boolean;
-  /** When the last backup ended by its node's clock. Set only if that contradicts `backed_up_at_ms`. */
+  /** When the last backup was taken by its node's clock. Set only if that contradicts `backed_up_at_ms`. */
   readonly backedUpAtNodeMs?: number;
   /** Its key or path in its stack's file, such as pgdata or ./db. Unset outside a stack. */
   readonly key?: string;

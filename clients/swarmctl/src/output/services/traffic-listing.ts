@@ -28,8 +28,9 @@ export function trafficListing(unordered: readonly TrafficRow[]): Listing {
 /** `swarmctl route errors`. The path comes last, because a visitor chooses its length. */
 export function failureListing(requests: readonly FailedRequest[], nowMs: number): Listing {
   return {
-    header: ['LAST', 'COUNT', 'STATUS', 'TASK', 'REVISION', 'HOST', 'METHOD', 'PATH'],
+    header: ['FIRST', 'LAST', 'COUNT', 'STATUS', 'TASK', 'REVISION', 'HOST', 'METHOD', 'PATH'],
     rows: requests.map((request) => [
+      request.firstAtMs === undefined ? UNKNOWN : describeAge(request.firstAtMs, nowMs),
       describeAge(request.atMs, nowMs),
       String(request.count),
       String(request.status),

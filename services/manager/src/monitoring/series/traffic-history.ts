@@ -33,6 +33,7 @@ export function toTrafficPoint(atMs: number, rows: readonly SeriesRow[]): Series
     requestsPerSecond: requests / seconds,
     clientErrorsPerSecond: clientErrors / seconds,
     serverErrorsPerSecond: serverErrors / seconds,
+    ...{ requestCount: requests, clientErrorCount: clientErrors, serverErrorCount: serverErrors },
     ...(medianMs !== undefined && p95Ms !== undefined && { medianMs, p95Ms }),
   };
   return { atMs, traffic, ...(partialMs > 0 && { partial: true }) };

@@ -49,6 +49,7 @@ export interface TaskAnswers {
 }
 
 export interface Failure extends FailureSample {
+  readonly firstAtMs: number;
   readonly atMs: number;
   readonly task: Task | undefined;
 }
@@ -250,7 +251,9 @@ export class TrafficBoard {
     const atMs = this.clock.wallTimeMs();
     const sum = (before?: { count: number }): number => Math.min(count + (before?.count ?? 0), Number.MAX_SAFE_INTEGER);
     const kind = [method, path, status, task?.id].join(' ');
-    this.failures.update(textOf(key), kind, (before) => ({ method, path, status, task, atMs, count: sum(before) }));
+    this.failures.update(textOf(key), kind, (before) => {
+      return { method, path, status, task, firstAtMs: before?.firstAtMs ?? atMs, atMs, count: sum(before) };
+    });
     if (task === undefined) return;
     const nowMs = this.timeline.nowMs();
     this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => {
