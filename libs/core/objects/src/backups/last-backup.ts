@@ -5,6 +5,8 @@ import { isSnapshot } from './volume-snapshots.ts';
 interface LastBackup extends BackupPoint {
   /** Its date by the clock of its node, if that contradicts the leader's. */
   readonly nodeAtMs: number | undefined;
+  /** Its date in the repository, if the leader has read that. `atMs` is then when it ended. */
+  readonly takenAtMs: number | undefined;
   /** The newest one in the present repository that has passed a verification. */
   readonly verified: VerifiedBackup | undefined;
   /** The volume has been backed up, but only to former repositories. */
@@ -13,7 +15,7 @@ interface LastBackup extends BackupPoint {
 
 /** A volume's last backup that a restore can find. The pin's own status also counts those in former repositories. */
 export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | undefined): LastBackup {
-  const { succeededAtMs, generation, clockSkewMs, verification: { verified } = {} } = pin?.backup ?? {};
+  const { succeededAtMs, takenAtMs, generation, clockSkewMs, verification: { verified } = {} } = pin?.backup ?? {};
   const found = cluster?.backups && pin?.foundBackups;
   const isRecent = (atMs: number): boolean => isInRepository(cluster, atMs) && atMs > (found?.checkedAtMs ?? -1);
   // A backup that is running when the repository changes still goes to the former one.
@@ -25,6 +27,7 @@ export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | unde
   const atMs = isHere ? succeededAtMs : found?.takenAtMs;
   return {
     atMs,
+    takenAtMs: isHere ? takenAtMs : undefined,
     nodeAtMs: isHere && atMs !== undefined && clockSkewMs !== undefined ? atMs + clockSkewMs : undefined,
     generation: isHere ? generation : undefined,
     verified: isVerifiedHere ? verified : undefined,
@@ -58,6 +61,12 @@ export function positionOfSuccess(
 /** Whether a backup of this time can be in the present repository. */
 function isInRepository(cluster: Cluster | undefined, atMs: number): boolean {
   return cluster?.backups !== undefined && atMs > (cluster.backups.emptyAtMs ?? -1);
+}
+
+/** Dates the volume's last backup as the repository's listing does. `snapshots` are oldest first. */
+export function withTakenTime(pin: VolumePin, snapshots: readonly VolumeSnapshot[], clusterId: string): VolumePin {
+  const newest = snapshots.findLast((one) => one.volume === pin.id && one.clusterId === clusterId);
+  return newest === undefined ? pin : { ...pin, backup: { ...pin.backup, takenAtMs: newest.takenAtMs } };
 }
 
 /** Notes what a repository that has just been set has of the volume. `snapshots` are this cluster's, oldest first. */

@@ -2,7 +2,14 @@ import { Permits } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import type { StackRevision, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { currentCopyOf, describeCommit, findUntagged, repositorySinceMs } from '@skep/objects';
+import {
+  currentCopyOf,
+  describeCommit,
+  findUntagged,
+  repositorySinceMs,
+  toVolumeSnapshots,
+  withTakenTime,
+} from '@skep/objects';
 import { revisionDigestOf } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
@@ -196,9 +203,10 @@ function describeWhole({ lead, volumes, stack }: OperationGroup, revision: Stack
 /** Notes which copy was saved, and in which repository. */
 function withOrigin(pin: VolumePin, sinceMs: number): VolumePin {
   const copy = currentCopyOf(pin);
+  const { takenAtMs: _, ...backup } = pin.backup ?? {};
   return {
     ...pin,
-    backup: { ...pin.backup, repositorySinceMs: sinceMs, ...(copy && { generation: copy.generation }) },
+    backup: { ...backup, repositorySinceMs: sinceMs, ...(copy && { generation: copy.generation }) },
   };
 }
 
@@ -259,13 +267,19 @@ async function tidy(group: OperationGroup, turns: RepositoryTurns): Promise<void
   try {
     const due = BACKUP_STATE.read(operation).appliesRetention ? group.volumes : [];
     const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
-    const untagged = findUntagged(snapshots, view.cluster()?.id ?? '');
-    await group.save((run) => {
-      const { snapshotId: snapshot } = BACKUP_STATE.read(run.operation);
-      const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
-      const isUntagged = own === undefined || untagged.some(({ id }) => id === own.id);
-      return { parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged, isUntidy: !isComplete }) };
-    });
+    const clusterId = view.cluster()?.id ?? '';
+    const [untagged, listed] = [findUntagged(snapshots, clusterId), toVolumeSnapshots(snapshots)];
+    await group.save(
+      (run) => {
+        const { snapshotId: snapshot } = BACKUP_STATE.read(run.operation);
+        const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
+        const isUntagged = own === undefined || untagged.some(({ id }) => id === own.id);
+        return {
+          parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged, isUntidy: !isComplete }),
+        };
+      },
+      (pin) => withTakenTime(pin, listed, clusterId),
+    );
   } catch (error) {
     if (!(error instanceof ResticFailure)) throw error;
     await group.save({ notes: [error.message] });

@@ -134,7 +134,8 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
   const policy = policyOf(view, name)?.policy;
   const backupSchedule = policy?.schedule ?? (pin && stackPolicyOf(policy)?.schedule);
   const verifySchedule = pin ? verifyScheduleOf(policy) : policy?.verification?.schedule;
-  const { atMs: backedUpAtMs, nodeAtMs, verified } = lastBackupOf(view.cluster(), stored);
+  const { atMs, takenAtMs, nodeAtMs, verified } = lastBackupOf(view.cluster(), stored);
+  const backedUpAtMs = nodeAtMs === undefined ? (takenAtMs ?? atMs) : atMs;
   const stack = stored?.stack ?? labels[STACK_LABEL] ?? '';
   // Only the engine knows the path of a volume without a pin, once its services are gone.
   const path = stored === undefined ? labels[PROJECT_PATH_LABEL] : undefined;
@@ -157,7 +158,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
       .filter((object) => isInScope(caller, stackOf(view, { kind: 'container', object })))
       .map((container) => container.name || container.id),
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
-    ...(nodeAtMs === undefined ? {} : { backedUpAtNodeMs: nodeAtMs }),
+    ...(nodeAtMs === undefined ? {} : { backedUpAtNodeMs: takenAtMs ?? nodeAtMs }),
     remedy: isLost(state) ? `${lostCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
     ...(backupSchedule && { backupSchedule }),
     ...(verifySchedule && { verifySchedule }),
