@@ -66,7 +66,7 @@ function Routes(): VNode {
       <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage key={id} id={id} tab={tab} />}</Route>
       <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage key={id} id={id} tab={tab} />}</Route>
       <Route path="/nodes" component={Nodes} />
-      <Route path="/nodes/:id">{({ id }) => <NodePage key={id} id={id} />}</Route>
+      <Route path="/nodes/:id">{({ id }) => <NodePage key={id} reference={id} />}</Route>
       <Route path="/volumes" component={Volumes} />
       <Route path="/volumes/:name">{({ name }) => <VolumePage key={name} name={name} />}</Route>
       <Route path="/routes" component={ProxyRoutes} />

@@ -1,3 +1,4 @@
+import { isTerminal } from '@skep/objects';
 import type { LiveFrame } from './protocol.ts';
 import { fromTaskRow, type NodeSummary, type ServiceSummary, type TaskSummary } from './summaries.ts';
 
@@ -33,6 +34,11 @@ export class ClusterPicture {
 
   tasksOnNode(id: string): readonly TaskSummary[] {
     return [...(this.byNode.get(id)?.values() ?? [])];
+  }
+
+  /** Whether the task may have ended unnoticed. */
+  isUnknown({ nodeId, state }: TaskSummary): boolean {
+    return this.nodes.get(nodeId)?.isSilent === true && !isTerminal(state) && state !== 'pending';
   }
 
   /** As in listings: web.1, or web.HOSTNAME for a task of a global service. */

@@ -4,7 +4,15 @@ export { EventSummaries } from './events.ts';
 export { type LineNote, lineNotesOf } from './line-notes.ts';
 export { readLatestOperations } from './operations.ts';
 export { linkOfRoute, troubleOfRoute } from './routes.ts';
-export { extendSeries, presentPoint, settledAtMs, splitAtGaps } from './series.ts';
+export {
+  extendSeries,
+  presentPoint,
+  settledAtMs,
+  spanFor,
+  splitAtGaps,
+  totalsSince,
+  type TrafficTotals,
+} from './series.ts';
 export {
   BASE_PATH,
   type Calls,
@@ -14,6 +22,7 @@ export {
   FORWARDED_METHODS,
   HEARTBEAT_PERIOD_MS,
   type LiveFrame,
+  type LiveState,
   LOGGED_OUT,
   LOGIN_PATH,
   type OwnCalls,
@@ -34,3 +43,4 @@ export {
   toTaskRow,
 } from './summaries.ts';
 export { changeVariables, maskField, maskVariable, nameOfVariable } from './variables.ts';
+export { linkRemedies } from './remedies.ts';

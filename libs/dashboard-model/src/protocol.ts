@@ -9,6 +9,7 @@ import type {
   PlanChangesResponse,
   Problem,
   ServiceState,
+  ServiceStatus,
   ProxyMethods,
   SeriesMethods,
   StackBackupsMethods,
@@ -81,6 +82,8 @@ export const FORWARDED_METHODS = {
   listFailedRequests: 'Traffic',
 } as const;
 
+export type LiveState = ServiceState & Pick<ServiceStatus, 'unknownTasks'>;
+
 /** `reset` starts a full listing, which is complete at the next frame with `synced`. */
 export interface LiveFrame {
   readonly reset?: boolean;
@@ -89,7 +92,7 @@ export interface LiveFrame {
   /** All of them, whenever they have changed. Only in a frame with `status`. */
   readonly problems?: readonly Problem[];
   /** Those that have changed. Only in a frame with `status`. */
-  readonly states?: readonly ServiceState[];
+  readonly states?: readonly LiveState[];
   readonly nodes?: readonly NodeSummary[];
   readonly services?: readonly ServiceSummary[];
   readonly tasks?: readonly TaskRow[];
@@ -147,6 +150,8 @@ export interface OwnCalls {
     readonly EventSummary[]
   >;
   readonly logs: Call<SubscribeLogsRequest, { readonly lines: readonly TextLine[]; readonly warning: string }>;
+  /** What needs each of these secrets or configs, apart from services. */
+  readonly fileUses: Call<{ readonly ids: readonly string[] }, readonly (readonly string[])[]>;
   readonly planStack: Call<StackFileRequest, StackOutcome>;
   readonly deployStack: Call<StackFileRequest, StackOutcome>;
   /** Takes TerminalInput. `output` is in Base64, and the first response is empty. */

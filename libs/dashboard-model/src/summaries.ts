@@ -12,7 +12,7 @@ import type {
   TaskState,
   UpdateStatus,
 } from '@skep/contracts';
-import { resolveReplicas, serviceFilesOf, STACK_LABEL } from '@skep/objects';
+import { hasStoppedWorker, resolveReplicas, serviceFilesOf, STACK_LABEL } from '@skep/objects';
 
 /** Enough for the reason of a task that waits for a volume, which repeats the volume's name in each remedy. */
 const NOTE_LENGTH_MAX = 1_500;
@@ -27,6 +27,8 @@ export interface NodeSummary {
   readonly address: string;
   /** False for a manager that has never run a worker, and so is neither ready nor down. */
   readonly hasWorker: boolean;
+  /** It is down, or its worker is stopped, so its tasks have only their last known states. */
+  readonly isSilent: boolean;
   readonly labels: Readonly<Record<string, string>>;
   readonly nanoCpus: number;
   readonly memoryBytes: number;
@@ -77,7 +79,8 @@ export interface TaskSummary {
 /** A TaskSummary without its keys, which would be half of what a large cluster sends. */
 export type TaskRow = readonly [string, string, number, string, TaskState, TaskState, number, string];
 
-export function toNodeSummary({ id, spec, status, description, manager, evacuation }: Node): NodeSummary {
+export function toNodeSummary(node: Node): NodeSummary {
+  const { id, spec, status, description, manager, evacuation } = node;
   const faults = (description?.faults?.items ?? []).map(({ message }) => message);
   return {
     id,
@@ -88,6 +91,7 @@ export function toNodeSummary({ id, spec, status, description, manager, evacuati
     message: status.message,
     address: status.address || (manager?.address.replace(/:\d+$/, '') ?? ''),
     hasWorker: status.address !== '' || manager === undefined,
+    isSilent: status.state === 'down' || hasStoppedWorker(node),
     labels: spec.labels,
     nanoCpus: description?.resources.nanoCpus ?? 0,
     memoryBytes: description?.resources.memoryBytes ?? 0,

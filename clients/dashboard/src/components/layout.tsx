@@ -1,4 +1,5 @@
-import type { ComponentChildren, VNode } from 'preact';
+import { linkRemedies } from '@skep/dashboard-model';
+import { type ComponentChildren, toChildArray, type VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Link, useLocation } from 'wouter-preact';
 import type { Loading } from '../session/hooks.ts';
@@ -107,10 +108,25 @@ export function Spinner({ children = 'Loading…' }: Partial<Parent>): VNode {
   );
 }
 
+/** A manager's words, with links to the buttons that do what its commands do. */
+export function Message({ children }: Parent): VNode {
+  const withLinks = (text: string): ComponentChildren[] =>
+    linkRemedies(text).map((part) =>
+      typeof part === 'string' ? (
+        part
+      ) : (
+        <Link href={part.href} title={part.command}>
+          {part.label}
+        </Link>
+      ),
+    );
+  return <>{toChildArray(children).map((child) => (typeof child === 'string' ? withLinks(child) : child))}</>;
+}
+
 export function Notice({ tone, children }: Parent & { readonly tone: 'bad' | 'warn' | 'good' }): VNode {
   return (
     <div class={`notice ${tone}`} role={tone === 'bad' ? 'alert' : 'status'}>
-      {children}
+      <Message>{children}</Message>
     </div>
   );
 }

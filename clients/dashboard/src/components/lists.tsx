@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { cluster, countsOf } from '../session/cluster.ts';
 import { byName, describeSchedule, formatPorts, formatTime } from './format.ts';
-import { Empty } from './layout.tsx';
+import { Empty, Message } from './layout.tsx';
 import { NodeLink, ServiceBadge, TaskBadge } from './status.tsx';
 import { idOf, Table } from './table.tsx';
 
@@ -38,9 +38,9 @@ export function describeCounts(service: ServiceSummary): string {
     if (schedule === undefined) return run;
     return `${run}; schedule ${describeSchedule(schedule)}${schedule.suspend ? ', suspended' : ''}`;
   }
-  const { running, desired, completed } = countsOf(service);
+  const { running, unknown, desired, completed } = countsOf(service);
   if (completed > 0 && desired === 0) return `${completed} of ${completed} completed`;
-  return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}`;
+  return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}${unknown > 0 ? `, ${unknown} unknown` : ''}`;
 }
 
 /** Live tasks by name, then ended ones, the newest first. */
@@ -62,7 +62,7 @@ export function TaskTable({ tasks }: { readonly tasks: readonly TaskSummary[] })
         ['State', (task) => <TaskBadge task={task} />],
         ['Node', ({ nodeId }) => <NodeLink id={nodeId} />],
         ['Since', ({ atMs }) => <time>{formatTime(atMs)}</time>],
-        ['Reason', ({ note }) => note || '–'],
+        ['Reason', ({ note }) => <Message>{note || '–'}</Message>],
       ]}
     />
   );

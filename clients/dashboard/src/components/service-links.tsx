@@ -3,10 +3,16 @@ import { Link } from 'wouter-preact';
 
 const NAMES_SHOWN_MAX = 10;
 
-export function ServiceLinks({ names }: { readonly names: readonly string[] }): VNode {
+interface Props {
+  readonly names: readonly string[];
+  /** Users that are no services. */
+  readonly others?: readonly string[];
+}
+
+export function ServiceLinks({ names, others = [] }: Props): VNode {
   return (
     <>
-      {names.length === 0 && <span class="muted">no service</span>}
+      {names.length + others.length === 0 && <span class="muted">no service</span>}
       {names.slice(0, NAMES_SHOWN_MAX).map((name, index) => (
         <span key={name}>
           {index > 0 && ', '}
@@ -14,6 +20,7 @@ export function ServiceLinks({ names }: { readonly names: readonly string[] }): 
         </span>
       ))}
       {names.length > NAMES_SHOWN_MAX && ` and ${names.length - NAMES_SHOWN_MAX} more`}
+      {others.length > 0 && `${names.length > 0 ? ', ' : ''}${others.join(', ')}`}
     </>
   );
 }

@@ -2,8 +2,8 @@ import type { Problem, TaskState, WaitCause } from '@skep/contracts';
 import type { NodeSummary, ServiceSummary, TaskSummary } from '@skep/dashboard-model';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
-import { cluster, managerStatus, problemsAbout, stateOf } from '../session/cluster.ts';
-import { useFirst } from './layout.tsx';
+import { cluster, countsOf, managerStatus, problemsAbout, stateOf } from '../session/cluster.ts';
+import { Message, useFirst } from './layout.tsx';
 
 const PROBLEMS_AT_ONCE = 8;
 
@@ -27,9 +27,11 @@ const WAIT_LABELS: Partial<Record<WaitCause, string>> = {
   updating: 'updating',
 };
 
-export function toneOfTask({ state, desiredState }: TaskSummary): Tone {
+export function describeTaskState(task: TaskSummary): { readonly tone: Tone; readonly word: string } {
+  const { state, desiredState } = task;
+  if (cluster().isUnknown(task)) return { tone: 'warn', word: 'unknown' };
   const isStopping = state === 'running' && (desiredState === 'shutdown' || desiredState === 'remove');
-  return isStopping ? 'idle' : (TASK_TONES[state] ?? 'busy');
+  return isStopping ? { tone: 'idle', word: 'stopping' } : { tone: TASK_TONES[state] ?? 'busy', word: state };
 }
 
 export function Badge({ tone, children }: { readonly tone: Tone; readonly children: ComponentChildren }): VNode {
@@ -37,8 +39,8 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
 }
 
 export function TaskBadge({ task }: { readonly task: TaskSummary }): VNode {
-  const tone = toneOfTask(task);
-  return <Badge tone={tone}>{task.state === 'running' && tone === 'idle' ? 'stopping' : task.state}</Badge>;
+  const { tone, word } = describeTaskState(task);
+  return <Badge tone={tone}>{word}</Badge>;
 }
 
 export function NodeBadge({ node }: { readonly node: NodeSummary }): VNode {
@@ -60,6 +62,8 @@ export function ServiceBadge({ service }: { readonly service: ServiceSummary }):
   if (update?.state === 'rollback-started') return <Badge tone="busy">rolling back</Badge>;
   if (update?.state === 'canary') return <Badge tone="busy">canary</Badge>;
   if (problem?.severity === 'error') return <Badge tone="bad">{problem.kind === 'job' ? 'failed' : 'down'}</Badge>;
+  const { running, unknown } = countsOf(service);
+  if (unknown > 0) return <Badge tone="warn">{running === 0 ? 'unknown' : 'affected'}</Badge>;
   if (update?.state.endsWith('paused')) return <Badge tone="warn">paused</Badge>;
   if (problem !== undefined) return <Badge tone="warn">{problem.kind === 'update' ? 'rolled back' : 'degraded'}</Badge>;
   if (mode.endsWith('job'))
@@ -103,7 +107,9 @@ export function Problems({
                 </Link>
               )}
             </strong>
-            <span>{reason}</span>
+            <span>
+              <Message>{reason}</Message>
+            </span>
           </li>
         ))}
       </ul>

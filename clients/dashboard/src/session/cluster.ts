@@ -1,20 +1,13 @@
 import { batch, computed, effect, signal } from '@preact/signals';
-import type {
-  GetCallerResponse,
-  GetManagerStatusResponse,
-  Problem,
-  ProblemSubject,
-  ServiceState,
-  UserRole,
-} from '@skep/contracts';
-import { ClusterPicture, type LiveFrame, type ServiceSummary } from '@skep/dashboard-model';
+import type { GetCallerResponse, GetManagerStatusResponse, Problem, ProblemSubject, UserRole } from '@skep/contracts';
+import { ClusterPicture, type LiveFrame, type LiveState, type ServiceSummary } from '@skep/dashboard-model';
 import { call, type CallError, openCall, socket } from './socket.ts';
 
 const ROLES: readonly UserRole[] = ['viewer', 'operator', 'admin'];
 
 /** The picture changes in place, so each change gets a new wrapper. */
 const shown = signal<{ readonly picture: ClusterPicture } | undefined>(undefined);
-const states = signal<ReadonlyMap<string, ServiceState>>(new Map());
+const states = signal<ReadonlyMap<string, LiveState>>(new Map());
 const isSynced = signal(false);
 const lastCurrentAtMs = signal(0);
 
@@ -42,15 +35,19 @@ export function cluster(): ClusterPicture {
 }
 
 /** The managers' verdict. A new service has none for a moment. */
-export function stateOf({ id }: ServiceSummary): ServiceState | undefined {
+export function stateOf({ id }: ServiceSummary): LiveState | undefined {
   return states.value.get(id);
 }
 
 /** Replicas that have completed want no task. */
-export function countsOf(service: ServiceSummary): Readonly<Record<'running' | 'desired' | 'completed', number>> {
-  const { servingCount = 0, desiredCount = service.replicas ?? 0, completedCount = 0 } = stateOf(service) ?? {};
+export function countsOf(
+  service: ServiceSummary,
+): Readonly<Record<'running' | 'unknown' | 'desired' | 'completed', number>> {
+  const state = stateOf(service);
+  const { servingCount = 0, desiredCount = service.replicas ?? 0, completedCount = 0, unknownTasks = 0 } = state ?? {};
   const desired = service.mode.endsWith('job') ? servingCount : desiredCount - completedCount;
-  return { running: servingCount, desired, completed: completedCount };
+  const unknown = Math.min(unknownTasks, servingCount);
+  return { running: servingCount - unknown, unknown, desired, completed: completedCount };
 }
 
 /** A stack's problems include those of its services, volumes and routes. */

@@ -1,4 +1,4 @@
-import { STACK_LABEL } from '@skep/objects';
+import { STACK_LABEL, usesSecret } from '@skep/objects';
 import type { VNode } from 'preact';
 import { useFilter } from '../components/filter.tsx';
 import { byName, formatTime } from '../components/format.ts';
@@ -7,13 +7,21 @@ import { ServiceLinks, StackLink } from '../components/service-links.tsx';
 import { idOf, Table } from '../components/table.tsx';
 import { cluster } from '../session/cluster.ts';
 import { useLoad } from '../session/hooks.ts';
-import { listFiles, useTick } from '../session/polling.ts';
+import { listClusterVolumes, listFiles, useTick } from '../session/polling.ts';
+import { call } from '../session/socket.ts';
 
 /** Secrets or configs. No list has their content. */
 export function Files({ kind }: { readonly kind: 'secret' | 'config' }): VNode {
   const { field, matches } = useFilter(`Filter ${kind}s`);
-  const load = async () =>
-    (await listFiles(kind)).map(({ id, meta, spec }) => ({ id, meta, ...spec.annotations })).sort(byName);
+  const load = async () => {
+    const [all, volumes] = await Promise.all([listFiles(kind), listClusterVolumes()]);
+    const ofCluster = await call('fileUses', { ids: all.map(idOf) });
+    const rows = all.map(({ id, meta, spec }, at) => {
+      const names = volumes.flatMap((one) => (usesSecret(one.spec, id) ? `volume ${one.spec.annotations.name}` : []));
+      return { id, meta, ...spec.annotations, others: [...(ofCluster[at] ?? []), ...names] };
+    });
+    return rows.sort(byName);
+  };
   const files = useLoad(load, kind, useTick());
   const uses = [...cluster().services.values()].flatMap(({ name, fileIds }) =>
     [...new Set(fileIds)].map((id) => ({ id, name })),
@@ -31,7 +39,7 @@ export function Files({ kind }: { readonly kind: 'secret' | 'config' }): VNode {
       <Loaded from={files}>
         {(all) => (
           <Table
-            rows={all.filter(({ id, name }) => matches(name, ...usersOf(id)))}
+            rows={all.filter(({ id, name, others }) => matches(name, ...usersOf(id), ...others))}
             keyOf={idOf}
             empty={
               all.length > 0 ? (
@@ -46,7 +54,7 @@ export function Files({ kind }: { readonly kind: 'secret' | 'config' }): VNode {
               ['Name', ({ name }) => <strong>{name}</strong>],
               ['Stack', ({ labels }) => <StackLink name={labels[STACK_LABEL]} />],
               ['Created', ({ meta }) => <time>{formatTime(meta.createdAtMs)}</time>],
-              ['Used by', ({ id }) => <ServiceLinks names={usersOf(id)} />],
+              ['Used by', ({ id, others }) => <ServiceLinks names={usersOf(id)} others={others} />],
             ]}
           />
         )}

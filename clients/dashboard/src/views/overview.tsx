@@ -6,7 +6,7 @@ import { Link } from 'wouter-preact';
 import { useFilter } from '../components/filter.tsx';
 import { byName, countOf, formatBytes, formatCores } from '../components/format.ts';
 import { Empty, Page, Section, useFirst } from '../components/layout.tsx';
-import { Badge, NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
+import { Badge, describeTaskState, NodeBadge, Problems } from '../components/status.tsx';
 import { useUsage } from '../components/usage.tsx';
 import { cluster, countsOf, managerStatus, problems, problemsAbout } from '../session/cluster.ts';
 import { Applications } from './applications.tsx';
@@ -21,6 +21,7 @@ const FAILURE_SHOWN_MS = 5 * 60_000;
 const LEGEND = [
   ['good', 'running'],
   ['busy', 'starting'],
+  ['warn', 'unknown'],
   ['bad', 'failed'],
   ['idle', 'stopping'],
 ] as const;
@@ -69,7 +70,7 @@ function Totals(): VNode {
   const workers = [...picture.nodes.values()].filter(({ hasWorker }) => hasWorker);
   const services = [...picture.services.values()];
   const counts = services.map(countsOf);
-  const sum = (key: 'running' | 'desired'): string =>
+  const sum = (key: 'running' | 'unknown' | 'desired'): string =>
     counts.reduce((total, one) => total + one[key], 0).toLocaleString();
   const ready = workers.filter(({ state }) => state === 'ready').length;
   const stacks = new Set(services.map(({ stack }) => stack).filter(Boolean));
@@ -82,7 +83,7 @@ function Totals(): VNode {
         {countOf(stacks.size, 'stack')}
       </Tile>
       <Tile title="Tasks" value={`${sum('running')} of ${sum('desired')}`}>
-        running
+        running{sum('unknown') !== '0' && `, ${sum('unknown')} unknown`}
       </Tile>
     </>
   );
@@ -132,10 +133,8 @@ function NodeCard({ node, machine }: { node: NodeSummary; machine: MachineUsage 
   const picture = cluster();
   const tasks = picture
     .tasksOnNode(node.id)
-    .filter(
-      (task) => !isTerminal(task.state) || (toneOfTask(task) === 'bad' && task.atMs > Date.now() - FAILURE_SHOWN_MS),
-    )
-    .map((task) => ({ ...task, name: picture.nameOfTask(task) }))
+    .map((task) => ({ ...task, ...describeTaskState(task), name: picture.nameOfTask(task) }))
+    .filter(({ state, tone, atMs }) => !isTerminal(state) || (tone === 'bad' && atMs > Date.now() - FAILURE_SHOWN_MS))
     .sort(byName);
   const isNamed = tasks.length <= NAMED_TASKS_MAX;
   return (
@@ -148,13 +147,13 @@ function NodeCard({ node, machine }: { node: NodeSummary; machine: MachineUsage 
       {machine !== undefined && <Machine {...machine} />}
       <div class={isNamed ? 'chips' : 'squares'}>
         {tasks.slice(0, SQUARES_MAX).map((task) => {
-          const label = `${task.name}: ${task.state}`;
+          const label = `${task.name}: ${task.word}`;
           // Squares are too many to tab through. The node's own page lists them.
           return (
             <Link
               key={task.id}
               href={`/tasks/${task.id}`}
-              class={toneOfTask(task)}
+              class={task.tone}
               title={label}
               aria-label={label}
               tabIndex={isNamed ? 0 : -1}

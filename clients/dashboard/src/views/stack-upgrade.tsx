@@ -5,7 +5,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Action } from '../components/action.tsx';
 import { formatTime } from '../components/format.ts';
-import { Loaded, Warnings } from '../components/layout.tsx';
+import { Loaded, Message, Warnings } from '../components/layout.tsx';
 import { Diff } from '../components/plan.tsx';
 import { Badge, type Tone } from '../components/status.tsx';
 import { problemsAbout } from '../session/cluster.ts';
@@ -143,8 +143,16 @@ export function UpgradeStatus({ stack, services }: StatusProps): VNode | null {
           <Badge tone={tone}>{label}</Badge>
           <span class="muted">{formatTime(upgrade.endedAtMs ?? startedAtMs)}</span>
         </div>
-        {!isListed && summary !== '' && <p>{summary}</p>}
-        {error !== '' && <p>{error}</p>}
+        {!isListed && summary !== '' && (
+          <p>
+            <Message>{summary}</Message>
+          </p>
+        )}
+        {error !== '' && (
+          <p>
+            <Message>{error}</Message>
+          </p>
+        )}
       </div>
     </section>
   );

@@ -80,8 +80,10 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
 
 export function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
   const problems = problemsAbout('stack', services[0]?.stack ?? '');
+  const counts = services.map(countsOf);
+  const hasErrors = problems.some(({ severity }) => severity === 'error');
+  if (!hasErrors && counts.some(({ unknown }) => unknown > 0)) return <Badge tone="warn">affected</Badge>;
   if (problems.length === 0) {
-    const counts = services.map(countsOf);
     if (counts.some(({ running, desired }) => running < desired)) return <Badge tone="busy">starting</Badge>;
     return counts.some(({ running }) => running > 0) ? (
       <Badge tone="good">running</Badge>
@@ -89,9 +91,5 @@ export function StackBadge({ services }: { readonly services: readonly ServiceSu
       <Badge tone="idle">idle</Badge>
     );
   }
-  return (
-    <Badge tone={problems.some(({ severity }) => severity === 'error') ? 'bad' : 'warn'}>
-      {countOf(problems.length, 'problem')}
-    </Badge>
-  );
+  return <Badge tone={hasErrors ? 'bad' : 'warn'}>{countOf(problems.length, 'problem')}</Badge>;
 }

@@ -4,7 +4,7 @@ import { byName, formatTime } from '../components/format.ts';
 import { Gone } from '../components/gone.tsx';
 import { Empty, Facts, Loaded, Notice, Page, Section, Tabs } from '../components/layout.tsx';
 import { Logs } from '../components/logs.tsx';
-import { Badge, NodeLink, TaskBadge, toneOfTask } from '../components/status.tsx';
+import { Badge, describeTaskState, NodeLink, TaskBadge } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
 import { Terminal } from '../components/terminal.tsx';
 import { UsageCharts } from '../components/usage.tsx';
@@ -21,7 +21,7 @@ export function TaskPage({ id, tab }: { readonly id: string; readonly tab: strin
   const terminalTab = hasRole('operator') ? [[`${base}/terminal`, 'Terminal'] as const] : [];
   return (
     <Page title={name} parent={service} status={<TaskBadge task={task} />}>
-      {task.note !== '' && <Notice tone={toneOfTask(task) === 'bad' ? 'bad' : 'warn'}>{task.note}</Notice>}
+      {task.note !== '' && <Notice tone={describeTaskState(task).tone === 'bad' ? 'bad' : 'warn'}>{task.note}</Notice>}
       <Tabs tabs={[[base, 'Details'], [`${base}/logs`, 'Logs'], ...terminalTab]} />
       {tab === undefined && <Details task={task} />}
       {tab === 'logs' && <Logs name={name} selection={{ services: [], tasks: [id] }} />}

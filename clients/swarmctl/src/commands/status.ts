@@ -116,7 +116,7 @@ export interface Summary {
   readonly managers: { readonly reachable: number; readonly total: number; readonly leader: string };
   readonly nodes: { readonly ready: number; readonly total: number };
   readonly services: { readonly total: number };
-  readonly tasks: { readonly running: number; readonly desired: number };
+  readonly tasks: { readonly running: number; readonly unknown: number; readonly desired: number };
   readonly volumes: { readonly withoutBackupSchedule: number };
   readonly images: { readonly outdatedServices: number; readonly uncheckedServices: number };
   /** The host names by Skep's version. The version is empty for workers that do not report it. */
@@ -149,7 +149,8 @@ export function summarise(
     nodes: { ready: workers.filter(({ status }) => status.state === 'ready').length, total: workers.length },
     services: { total: statuses.length },
     tasks: {
-      running: lasting.reduce((sum, { runningTasks }) => sum + runningTasks, 0),
+      running: lasting.reduce((sum, { runningTasks, unknownTasks = 0 }) => sum + runningTasks - unknownTasks, 0),
+      unknown: lasting.reduce((sum, { unknownTasks = 0 }) => sum + unknownTasks, 0),
       desired: lasting.reduce((sum, { desiredTasks }) => sum + desiredTasks, 0),
     },
     volumes: { withoutBackupSchedule },
@@ -180,13 +181,14 @@ export function describeSummary({
     ...(outdatedServices > 0 ? [`${outdatedServices} outdated`] : []),
     ...(uncheckedServices > 0 ? [`${uncheckedServices} could not be checked`] : []),
   ];
+  const unknown = tasks.unknown === 0 ? '' : ` and ${tasks.unknown} unknown`;
   const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   const risk = managers.total === 2 ? '; changes stop if either fails, so add a third' : '';
   return renderPairs([
     ['Managers', `${managers.reachable} of ${managers.total} reachable, ${leader}${risk}`],
     ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
-    ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
+    ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running${unknown}`],
     ['Volumes', count === 0 ? undefined : `${count} without a backup schedule; see "swarmctl volume ls"`],
     ['Images', images.length === 0 ? undefined : `${images.join(', ')}; see "swarmctl image outdated"`],
     ['Versions', places.length > 1 ? places.join('; ') : undefined],

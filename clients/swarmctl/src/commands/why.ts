@@ -25,6 +25,7 @@ import {
   taskLines,
 } from '../output/services/why-service.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
+import { unknownNote } from '../output/services/service-rows.ts';
 
 interface WhyFlags {
   readonly format?: string;
@@ -83,7 +84,7 @@ async function whyService(
   const answer = await explainService(connection, service, nodes, nowMs);
   if (flags.format === 'json') return printJson(terminal.out, answer);
   const run = service.jobStatus?.runs.at(-1);
-  const count = `${answer.runningTasks} of ${answer.desiredTasks} tasks running`;
+  const count = `${answer.runningTasks} of ${answer.desiredTasks} tasks running${unknownNote(answer)}`;
   const runState = run && describeRunState(run, await findWaitingRuns(connection.control, [service]));
   const job = `latest run ${runState ?? 'not started'}, ${answer.runningTasks} tasks running`;
   const state = answer.completed === true ? 'completed' : isJob(service.spec.mode) ? job : count;

@@ -218,6 +218,7 @@ export {
   type RedisAddress,
   validateRedisArchive,
 } from './cluster/redis-archive.ts';
+export { clusterUsesOf } from './cluster/cluster-files.ts';
 export { changedFields, cutToChange } from './specs/changed-fields.ts';
 export {
   attemptStartedAtMs,
@@ -285,6 +286,7 @@ export {
   positionOfSuccess,
   repositorySinceMs,
   withFoundBackups,
+  withTakenTime,
 } from './backups/last-backup.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
@@ -362,7 +364,7 @@ export {
   isBrokenPath,
   keepsTunnels,
 } from './cluster/cluster-encryption.ts';
-export { blockingFaultOf, isShuttingDown } from './nodes/node-condition.ts';
+export { activationRemedy, blockingFaultOf, hasStoppedWorker, isShuttingDown } from './nodes/node-condition.ts';
 export {
   buildTagOf,
   imageIdentityOf,

@@ -1,5 +1,6 @@
 import { compareText } from '@skep/base';
 import type { PlacementExplanation, PlacementReason } from '@skep/contracts';
+import { activationRemedy, hostnameOf } from '@skep/objects';
 import type { Filter } from './filters.ts';
 import type { Candidate } from './node-usage.ts';
 
@@ -8,6 +9,7 @@ export const NODES_NAMED_MAX = 5;
 
 /** What a summary has before and after its causes. */
 const [OPENING, CLOSING] = ['no suitable node (', ')'];
+const ABSENT_NODE = '. It would fit on node ';
 
 /**
  * Explains why no node is suitable, as a list of reasons and as one sentence: "no suitable node (2 nodes not available
@@ -18,7 +20,26 @@ export function explainRefusal(filters: readonly Filter[], candidates: readonly 
   const { sentences, reasons } = countReasons(filters, candidates);
   const nodeCount = candidates.length;
   if (nodeCount === 0) return { summary: summaryOf('the cluster has no nodes'), nodeCount, reasons: [] };
-  return { summary: summaryOf(sentences.join('; ')), nodeCount, reasons };
+  return {
+    summary: `${summaryOf(sentences.join('; '))}${describeAbsentNode(filters, candidates)}`,
+    nodeCount,
+    reasons,
+  };
+}
+
+/** Sentences about a node that meets the task's constraints and would take it, if that node is down or not active. */
+function describeAbsentNode(filters: readonly Filter[], candidates: readonly Candidate[]): string {
+  if (!filters.some(({ code }) => code === 'constraint')) return '';
+  const { node } =
+    candidates.find(
+      (one) =>
+        (one.node.status.state === 'down' || one.node.spec.availability !== 'active') &&
+        filters.every((filter) => filter.code === 'not-ready' || filter.accepts(one)),
+    ) ?? {};
+  if (node === undefined) return '';
+  const fit = `${ABSENT_NODE}${hostnameOf(node)}, which is`;
+  if (node.status.state === 'down') return `${fit} down. Start that node.`;
+  return `${fit} ${node.spec.availability === 'drain' ? 'drained' : 'paused'}. ${activationRemedy(hostnameOf(node))}.`;
 }
 
 /** Groups the rejected candidates by the first filter that rejects them. Accepted candidates are ignored. */
@@ -59,7 +80,8 @@ function summaryOf(causes: string): string {
   return `${OPENING}${causes}${CLOSING}`;
 }
 
-/** The inverse of `summaryOf`. Any other text is returned whole. */
+/** The causes in a summary, without a remedy that follows them. Any other text is returned whole. */
 export function causesOf(summary: string): string {
-  return summary.startsWith(OPENING) ? summary.slice(OPENING.length, summary.length - CLOSING.length) : summary;
+  const [causes = ''] = summary.split(ABSENT_NODE);
+  return causes.startsWith(OPENING) ? causes.slice(OPENING.length, causes.length - CLOSING.length) : summary;
 }

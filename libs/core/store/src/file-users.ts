@@ -1,12 +1,5 @@
 import type { Cluster, Service, Volume } from '@skep/contracts';
-import {
-  isArchiveFile,
-  isBackupSecret,
-  isDashboardSecret,
-  isDnsSecret,
-  serviceFilesOf,
-  usesSecret,
-} from '@skep/objects';
+import { clusterUsesOf, serviceFilesOf, usesSecret } from '@skep/objects';
 import type { ObjectKind, StoreView } from './types.ts';
 
 /**
@@ -25,11 +18,7 @@ export function userOfFile(
   | undefined {
   if (kind !== 'secret' && kind !== 'config') return undefined;
   const cluster = view.cluster();
-  if (
-    cluster !== undefined &&
-    [isArchiveFile, isBackupSecret, isDashboardSecret, isDnsSecret].some((isUsed) => isUsed(cluster, id))
-  )
-    return { kind: 'cluster', object: cluster };
+  if (cluster !== undefined && clusterUsesOf(cluster, id).length > 0) return { kind: 'cluster', object: cluster };
   const service = view.list('service').find(({ spec }) => serviceFilesOf(spec).some((file) => file.id === id));
   if (service !== undefined) return { kind: 'service', object: service };
   const volume = view.list('volume').find(({ spec }) => usesSecret(spec, id));

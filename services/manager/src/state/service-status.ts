@@ -1,5 +1,5 @@
 import type { Node, Service, ServiceStatus, Task } from '@skep/contracts';
-import { isJob, resolveReplicas, runsOnce } from '@skep/objects';
+import { hasStoppedWorker, isJob, resolveReplicas, runsOnce } from '@skep/objects';
 import {
   completedReplicas,
   failedNodeCount,
@@ -13,7 +13,12 @@ import type { StoreView } from '@skep/store';
 
 /** How much of a service, or of a job's latest run, is there. `nowMs` is for when a job runs next. */
 export function serviceStatus(view: StoreView, service: Service, nowMs: number): ServiceStatus {
-  const counts = { ...taskCounts(view, service), ...(runsOnce(service, view.list('service')) && { runsOnce: true }) };
+  const unknownTasks = unknownTasksOf(view, service).length;
+  const counts = {
+    ...taskCounts(view, service),
+    ...(unknownTasks > 0 && { unknownTasks }),
+    ...(runsOnce(service, view.list('service')) && { runsOnce: true }),
+  };
   const completed = hasCompleted(view, service);
   if (!isJob(service.spec.mode)) {
     if (completed) {
@@ -33,6 +38,16 @@ export function serviceStatus(view: StoreView, service: Service, nowMs: number):
   };
 }
 
+/** The tasks that ran when their node's worker was stopped. Nobody has watched them since. */
+export function unknownTasksOf(view: StoreView, service: Service): readonly Task[] {
+  const nodes = view.list('node');
+  const ids = STOPPED_IDS.get(nodes) ?? new Set(nodes.filter(hasStoppedWorker).map(({ id }) => id));
+  STOPPED_IDS.set(nodes, ids);
+  return ids.size === 0
+    ? []
+    : view.tasksOfService(service.id).filter((task) => ids.has(task.nodeId) && isUp(view, task));
+}
+
 interface Counts {
   readonly desired: number;
   readonly running: number;
@@ -43,6 +58,7 @@ interface Counts {
 /** The store gives the same list of a service's tasks, and of the nodes, until one of them changes. */
 const COUNTS = new WeakMap<readonly Task[], Counts>();
 const DOWN_KEYS = new WeakMap<readonly Node[], string>();
+const STOPPED_IDS = new WeakMap<readonly Node[], ReadonlySet<string>>();
 
 /**
  * Tasks that are to run and do, on a node that is not down. A global service wants as many as the orchestrator found

@@ -16,10 +16,11 @@ import { LocalVolumes, SLOW_LISTING_PERIOD_MS } from '../volume/volumes.tsx';
 import { Doctor } from './doctor.tsx';
 import { labelsOf, versionOf } from './nodes.tsx';
 
-export function NodePage({ id }: { readonly id: string }): VNode {
+export function NodePage({ reference }: { readonly reference: string }): VNode {
   const picture = cluster();
-  const node = picture.nodes.get(id);
+  const node = picture.nodes.get(reference) ?? [...picture.nodes.values()].find(({ name }) => name === reference);
   if (node === undefined) return <NotFound what="node" />;
+  const { id } = node;
   const labels = labelsOf(node);
   return (
     <Page

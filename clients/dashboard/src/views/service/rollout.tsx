@@ -1,6 +1,7 @@
 import type { GetServiceResponse, UpdateState } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
+import { Message } from '../../components/layout.tsx';
 import { LastLines } from '../../components/logs.tsx';
 import { cluster, countsOf, hasRole } from '../../session/cluster.ts';
 import { hasFailed, imageOf, rollbackTargetOf, RolloutActions, type ServiceDetails } from './actions.tsx';
@@ -33,7 +34,13 @@ export function Rollout({ service, details }: ServiceDetails): VNode | null {
             <progress aria-label="Tasks updated" max={desiredTasks} value={updatedTasks} />
           </>
         )}
-        {isFailed ? <WayBack details={details} /> : <p class="muted">{update.message}</p>}
+        {isFailed ? (
+          <WayBack details={details} />
+        ) : (
+          <p class="muted">
+            <Message>{update.message}</Message>
+          </p>
+        )}
       </div>
       {hasRole('operator') && details && <RolloutActions details={details} />}
       {details?.updateFailure !== undefined && <Failure details={details} cause={details.updateFailure} />}

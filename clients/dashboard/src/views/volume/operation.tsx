@@ -1,8 +1,8 @@
 import type { VolumeOperation, WatchVolumeOperationResponse } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
-import { formatBytes, formatTime } from '../../components/format.ts';
-import { Notice } from '../../components/layout.tsx';
+import { formatBytes, formatDuration, formatTime } from '../../components/format.ts';
+import { Message, Notice } from '../../components/layout.tsx';
 import { Badge } from '../../components/status.tsx';
 import { cluster, hasRole } from '../../session/cluster.ts';
 import { call, type CallError, openCall } from '../../session/socket.ts';
@@ -54,6 +54,10 @@ export function Operation({
   const hasPlace = targetNodeId !== '' && stack === undefined;
   const place = hasPlace ? ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}` : '';
   const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
+  const { startedAtMs, endedAtMs } = operation;
+  // A backup has one time, which the list of backups shows.
+  const isListed = kind === 'backup' && state === 'succeeded';
+  const when = isListed ? `took ${formatDuration(endedAtMs - startedAtMs)}` : formatTime(endedAtMs || startedAtMs);
   return (
     <section class="card rollout" aria-label="Latest operation">
       <div>
@@ -64,7 +68,7 @@ export function Operation({
           ) : (
             <Badge tone={TONES[state]}>{isRunning && cancelRequested ? 'cancelling' : state}</Badge>
           )}
-          <span class="muted">{formatTime(operation.endedAtMs || operation.startedAtMs)}</span>
+          <span class="muted">{when}</span>
         </div>
         {isRunning && (
           <>
@@ -76,11 +80,15 @@ export function Operation({
             </p>
           </>
         )}
-        {error !== '' && <p>{error}</p>}
+        {error !== '' && (
+          <p>
+            <Message>{error}</Message>
+          </p>
+        )}
         {unhealthy !== undefined && <Notice tone="bad">{unhealthy}</Notice>}
         {notes.map((note) => (
           <p key={note} class="muted">
-            {note}
+            <Message>{note}</Message>
           </p>
         ))}
       </div>

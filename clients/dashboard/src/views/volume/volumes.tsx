@@ -136,12 +136,7 @@ export function VolumePlace({ volume: { nodeId, hostname, copies } }: { readonly
 }
 
 export function VolumeUsers({ volume: { services, containers } }: { readonly volume: LocalVolume }): VNode {
-  return (
-    <>
-      {(services.length > 0 || containers.length === 0) && <ServiceLinks names={services} />}
-      {containers.length > 0 && `${services.length > 0 ? ', ' : ''}${containers.join(', ')}`}
-    </>
-  );
+  return <ServiceLinks names={services} others={containers} />;
 }
 
 export function describeLastBackup({ backedUpAtMs, backedUpAtNodeMs }: LocalVolume): string {

@@ -38,8 +38,9 @@ export async function forWarning<T>(listing: Promise<readonly T[]>): Promise<rea
 
 /** Names the volumes that stay on a drained node. */
 export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly LocalVolume[], node: Node): void {
+  const inactive = { inactive: hostnameOf(node) };
   for (const volume of volumes.filter(({ nodeId }) => nodeId === node.id)) {
-    const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable', volume);
+    const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : inactive, volume);
     warn(terminal, `The volume "${volume.name}" stays on node ${hostnameOf(node)}${consequenceOf(volume)}. ${remedy}`);
   }
 }

@@ -29,8 +29,14 @@ export function describeUpdate({ service, status }: ListedService): string {
 }
 
 /** Running out of desired tasks, as in "2/3". For a job, completed out of desired tasks of its latest run. */
-function describeReplicas({ runningTasks, desiredTasks, completedTasks, completed }: ServiceStatus): string {
-  if (completedTasks === undefined) return `${runningTasks}/${desiredTasks}`;
+/** What follows a count of running tasks. */
+export function unknownNote({ unknownTasks }: Pick<ServiceStatus, 'unknownTasks'>): string {
+  return unknownTasks === undefined ? '' : ` (${unknownTasks} unknown)`;
+}
+
+function describeReplicas(status: ServiceStatus): string {
+  const { runningTasks, desiredTasks, completedTasks, completed } = status;
+  if (completedTasks === undefined) return `${runningTasks}/${desiredTasks}${unknownNote(status)}`;
   // A job that has not run yet has no desired tasks.
   const isCompleted = completed === true || (desiredTasks > 0 && completedTasks >= desiredTasks);
   return `${completedTasks}/${desiredTasks} (${isCompleted ? 'completed' : 'incomplete'})`;

@@ -5,10 +5,20 @@ export function isShuttingDown({ description }: Node): boolean {
   return description?.plannedStop === 'machine';
 }
 
+/** Whether its worker was stopped for longer than a restart takes. Until the node is down, it keeps its tasks. */
+export function hasStoppedWorker({ status }: Node): boolean {
+  return status.state !== 'down' && status.mayBeStalled === true;
+}
+
 /** The kind of fault that keeps tasks off a node with a session; what any other node last said may be out of date. */
 export function blockingFaultOf({ status, description }: Node): string | undefined {
   if (status.state !== 'ready') return undefined;
   if (description?.plannedStop !== undefined) return 'stopping';
   if (description?.engine.problem !== undefined) return 'engine down';
   return description?.faults?.items.find(({ blocksTasks }) => blocksTasks)?.kind;
+}
+
+/** For a node that is drained or paused. */
+export function activationRemedy(hostname: string): string {
+  return `Activate the node ("swarmctl node update --availability active ${hostname}")`;
 }

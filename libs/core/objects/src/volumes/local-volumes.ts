@@ -5,6 +5,7 @@ import { STACK_LABEL } from '../services/stack.ts';
 import { fullTaskName } from '../services/task-names.ts';
 import { isTemplate, maybeExpandTemplate, templateContextOf } from '../services/template.ts';
 import { cleanPath, hostPathOf } from '../projects/project-mounts.ts';
+import { activationRemedy } from '../nodes/node-condition.ts';
 
 /**
  * A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it.
@@ -189,25 +190,26 @@ export function mountsVolume(service: Service, mount: Mount, name: string): bool
   return slotFinderOf(service, mount)(name).length > 0;
 }
 
-/** What a user can do about a volume whose node takes no tasks, by what is still possible on that node. */
+/** What a user can do about a volume whose node takes no tasks. `inactive` names one that is drained or paused. */
 export function volumeRemedy(
   name: string,
-  node: 'reachable' | 'unreachable' | 'removed',
+  node: { readonly inactive: string } | 'unreachable' | 'removed',
   volume?: Pick<VolumeOptions, 'labels' | 'driverOptions'>,
 ): string {
   const path = hostPathOf(volume);
+  const activate = typeof node === 'object' ? activationRemedy(node.inactive) : undefined;
   if (path !== undefined) {
     return (
-      `Bring the node back, or copy ${path} to another one and run "swarmctl volume adopt ${name} NODE". ` +
-      `An empty folder will do if you then run "swarmctl volume restore ${name}".`
+      `${activate ?? 'Bring the node back'}, or copy ${path} to another one and run ` +
+      `"swarmctl volume adopt ${name} NODE". An empty folder will do if you then run "swarmctl volume restore ${name}".`
     );
   }
-  const move = `move the volume ("swarmctl volume move ${name} NODE")`;
-  const first = {
-    reachable: `Wait for the node, ${move}`,
-    unreachable: `Wait for the node, ${move} once it is back`,
-    removed: `Join the machine again and adopt its copy ("swarmctl volume adopt ${name} NODE")`,
-  }[node];
+  const first =
+    node === 'removed'
+      ? `Join the machine again and adopt its copy ("swarmctl volume adopt ${name} NODE")`
+      : activate === undefined
+        ? 'Start the node'
+        : `${activate}, move the volume ("swarmctl volume move ${name} NODE")`;
   return (
     `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
     `or start empty ("swarmctl volume release ${name}").`

@@ -1,6 +1,13 @@
 // Which node a task is bound to by its bind mounts without a pin.
 import type { HostData, Node, ServiceSpec, Task } from '@skep/contracts';
-import { describeHostPaths, guardedPathsOf, HOST_DATA_REMEDY, hostnameIn } from '@skep/objects';
+import {
+  activationRemedy,
+  describeHostPaths,
+  guardedPathsOf,
+  HOST_DATA_REMEDY,
+  hostnameIn,
+  hostnameOf,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** What an earlier use means for a task of `spec`. Undefined if the spec guards none of its paths. */
@@ -34,5 +41,5 @@ function fateOf(node: Node | undefined, refusal: string): string {
   if (node === undefined) return 'was removed';
   if (node.status.state !== 'ready') return `is ${node.status.state}. The task starts when it is back`;
   if (node.spec.availability === 'active') return `cannot run the task (${refusal})`;
-  return `is ${node.spec.availability === 'drain' ? 'drained' : 'paused'}. The task starts when it is active`;
+  return `is ${node.spec.availability === 'drain' ? 'drained' : 'paused'}. ${activationRemedy(hostnameOf(node))}`;
 }

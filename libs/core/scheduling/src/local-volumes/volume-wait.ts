@@ -87,7 +87,7 @@ export function describeVolumeWait(
   if (status.state !== 'ready') return `${place}, which is ${status.state}. ${offer}${remedy('unreachable')}`;
   if (spec.availability !== 'active') {
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
-    return `${place}, which is ${state}. ${remedy('reachable')}`;
+    return `${place}, which is ${state}. ${remedy({ inactive: hostnameIn(view, nodeId) })}`;
   }
   const refusal = refusalOn(node);
   if (refusal !== undefined) {

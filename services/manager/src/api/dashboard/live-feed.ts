@@ -1,6 +1,13 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Problem, ServiceState, WatchEvent } from '@skep/contracts';
-import { HEARTBEAT_PERIOD_MS, type LiveFrame, toNodeSummary, toServiceSummary, toTaskRow } from '@skep/dashboard-model';
+import type { Problem, WatchEvent } from '@skep/contracts';
+import {
+  HEARTBEAT_PERIOD_MS,
+  type LiveFrame,
+  type LiveState,
+  toNodeSummary,
+  toServiceSummary,
+  toTaskRow,
+} from '@skep/dashboard-model';
 import { deepEqual, watchOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { PageCall, PageHandler } from './page-call.ts';
@@ -18,7 +25,7 @@ export const live: PageHandler<'live'> = async (_request, call) => {
 
 async function sendHeartbeats(call: LiveCall): Promise<void> {
   const { api, context, clock, send } = call;
-  let sentStates = new Map<string, ServiceState>();
+  let sentStates = new Map<string, LiveState>();
   let sent: readonly Problem[] | undefined;
   while (!context.signal.aborted) {
     const status = await api.Control.getManagerStatus({}, context);
@@ -32,13 +39,13 @@ async function sendHeartbeats(call: LiveCall): Promise<void> {
   }
 }
 
-async function listStates({ api, context }: LiveCall): Promise<readonly ServiceState[]> {
+async function listStates({ api, context }: LiveCall): Promise<readonly LiveState[]> {
   const request = { references: [], labels: {}, pageSize: 0, stale: true, withStates: true };
-  const states: ServiceState[] = [];
+  const states: LiveState[] = [];
   let pageToken = '';
   do {
     const page = await api.Control.listServices({ ...request, pageToken }, context);
-    states.push(...page.statuses.flatMap(({ state }) => state ?? []));
+    for (const { state, unknownTasks = 0 } of page.statuses) if (state) states.push({ ...state, unknownTasks });
     pageToken = page.nextPageToken;
   } while (pageToken !== '');
   return states;

@@ -7,7 +7,7 @@ import {
   type WatchRequest,
 } from '@skep/contracts';
 import { EVENTS_MAX, EventSummaries, FORWARDED_METHODS, type OwnCalls } from '@skep/dashboard-model';
-import { watchOf } from '@skep/objects';
+import { clusterUsesOf, watchOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AnyHandler } from '../operator/forwarding.ts';
 import { inFileKeys } from './file-keys.ts';
@@ -23,6 +23,12 @@ const OWN_HANDLERS: { readonly [M in Exclude<keyof OwnCalls, 'logOut'>]: PageHan
   // Most pages never deploy.
   planStack: async (...call) => (await import('./stack-files.ts')).plan(...call),
   deployStack: async (...call) => (await import('./stack-files.ts')).deploy(...call),
+
+  // The page does not get the cluster itself, which has the join tokens.
+  fileUses: async ({ ids }, { api, context, send }) => {
+    const { cluster } = await api.Control.getCluster({ stale: true }, context);
+    await send(ids.map((id) => clusterUsesOf(cluster, id).map(({ user }) => user)));
+  },
 
   events: ({ sinceAtMs, kinds = [] }, { api, context, send }) => {
     const summaries = new EventSummaries();

@@ -1,6 +1,6 @@
 import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem, Service, VolumePin } from '@skep/contracts';
-import { hostnameIn, hostnameOf, isBeingRestoredElsewhere, routesOf } from '@skep/objects';
+import { hasStoppedWorker, hostnameIn, hostnameOf, isBeingRestoredElsewhere, minuteOf, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
 import { findRejoinedNode } from '@skep/scheduling';
 import { isUnconfirmed, type StoreView } from '@skep/store';
@@ -97,13 +97,13 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
   }
   // A manager that has never run a worker is neither ready nor down.
   if (status.address === '' && manager !== undefined && status.state !== 'ready') return [];
-  const staysStopped = status.state !== 'down' && status.mayBeStalled === true;
+  const staysStopped = hasStoppedWorker(node);
   if (status.state === 'down' || status.state === 'disconnected' || staysStopped) {
     const isDown = status.state === 'down';
     const isMaintenance = spec.availability === 'drain' || (!isDown && description?.plannedStop !== undefined);
     const cause = status.message || 'Its worker has no connection to the leader.';
-    const remedy = isDown ? remedyForDown(view, node, members) : undefined;
-    const reason = remedy === undefined ? cause : `${cause.replace(/\.$/, '')}. ${remedy}`;
+    const since = `It has been down since ${minuteOf(status.sinceAtMs)}: ${cause.replace(/\.$/, '')}.`;
+    const reason = isDown ? `${since} ${remedyForDown(view, node, members)}` : cause;
     const title = `Node ${name} is ${status.state}`;
     const severity = isDown ? 'error' : 'warning';
     if (!isMaintenance) return [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
@@ -136,12 +136,12 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
   return [...problems, ...proxyProblems(view, node)];
 }
 
-function remedyForDown(view: StoreView, node: Node, members: Quorum['members']): string | undefined {
+function remedyForDown(view: StoreView, node: Node, members: Quorum['members']): string {
   if (members.some(({ nodeId, reachable }) => reachable && nodeId === node.id)) {
     return 'Its manager answers, so check that its worker is running.';
   }
-  const remedies = [remedyForMovedManagers(view, node, members), remedyForVolumes(view, node)];
-  return remedies.filter((remedy) => remedy !== undefined).join(' ') || undefined;
+  const start = remedyForMovedManagers(view, node, members) ?? 'Start the machine, its Docker Engine and skep-worker.';
+  return [start, remedyForVolumes(view, node)].filter((remedy) => remedy !== undefined).join(' ');
 }
 
 function remedyForVolumes(view: StoreView, node: Node): string | undefined {

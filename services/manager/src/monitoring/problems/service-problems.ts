@@ -3,6 +3,7 @@ import type { Problem, Service, ServiceState, ServiceWait, Task, WaitCause } fro
 import {
   describeMemoryKills,
   endsByItself,
+  hostnameIn,
   isJob,
   isOneOff,
   isTerminal,
@@ -13,6 +14,7 @@ import {
 } from '@skep/objects';
 import { hasCompletedLate, isOneShot, lacksReplicas, stackRestoreOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import { unknownTasksOf } from '../../state/service-status.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
 /** How long a service or a route may serve nobody, whatever the reason. */
@@ -42,12 +44,29 @@ export function serviceProblems(
   if (isOneOff(service)) return [];
   const { wait: _, ...unwaiting } = state;
   const progress = progressProblems(view, service, isStoppedWithStack(view, service) ? unwaiting : state, nowMs);
-  return [...progress, ...memoryProblems(view, service, nowMs)];
+  return [...progress, ...unknownProblems(view, service), ...memoryProblems(view, service, nowMs)];
 }
 
 /** Whether its stack's restore keeps it stopped. That is reported once, for the stack. */
 export function isStoppedWithStack(view: StoreView, { spec }: Service): boolean {
   return stackRestoreOf(view, stackOfSpec(spec))?.stopsUsers === true;
+}
+
+function unknownProblems(view: StoreView, service: Service): readonly Problem[] {
+  const tasks = unknownTasksOf(view, service);
+  const nodeId = tasks[0]?.nodeId;
+  if (nodeId === undefined) return [];
+  const { name, labels } = service.spec.annotations;
+  return [
+    toProblem({
+      ...{ kind: 'replicas', key: 'unknown', severity: 'warning', subject: 'service', subjectId: service.id },
+      stack: labels[STACK_LABEL] ?? '',
+      title: `The state of ${tasks.length === 1 ? 'a task' : `${tasks.length} tasks`} of ${name} is unknown`,
+      reason: `The worker of node ${hostnameIn(view, nodeId)} is stopped, so nobody reports whether its tasks run.`,
+      command: `swarmctl why ${name}`,
+      causeId: nodeDownId(nodeId),
+    }),
+  ];
 }
 
 /** Tasks that an update has replaced do not count, so a higher limit ends the problem at once. */

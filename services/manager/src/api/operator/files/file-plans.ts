@@ -4,10 +4,7 @@ import {
   EMPTY_META,
   type FileKind,
   findTemplateProblem,
-  isArchiveFile,
-  isBackupSecret,
-  isDashboardSecret,
-  isDnsSecret,
+  clusterUsesOf,
   TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
@@ -105,28 +102,11 @@ function nameServices(names: readonly string[]): string {
 export function planFileRemoval(view: StoreView, kind: FileKind, file: File<FileKind>): WritePlan<string> {
   const { id, meta, spec } = file;
   const name = `The ${kind} "${spec.annotations.name}"`;
-  if (isArchiveFile(view.cluster(), id)) {
+  const [use] = clusterUsesOf(view.cluster(), id);
+  if (use !== undefined) {
     throw new RpcError(
       'failed-precondition',
-      `${name} is in use by the archive in Redis. Replace it with "swarmctl cluster update" first.`,
-    );
-  }
-  if (isBackupSecret(view.cluster(), id)) {
-    throw new RpcError(
-      'failed-precondition',
-      `${name} is in use by the cluster's backups. Replace it with "swarmctl cluster update" first.`,
-    );
-  }
-  if (isDashboardSecret(view.cluster(), id)) {
-    throw new RpcError(
-      'failed-precondition',
-      `${name} is in use by the dashboard's route. Replace it with "swarmctl proxy enable --dashboard" first.`,
-    );
-  }
-  if (isDnsSecret(view.cluster(), id)) {
-    throw new RpcError(
-      'failed-precondition',
-      `${name} is in use by the DNS provider. Replace it with "swarmctl proxy enable --dns-secret" first.`,
+      `${name} is in use by ${use.user}. Replace it with "${use.command}" first.`,
     );
   }
   const users = servicesWithFile(view, id);
