@@ -4,7 +4,7 @@ import { afterAll, afterEach, expect } from 'vitest';
 
 /** With this set to a directory, the tests save a screenshot of each view there. */
 const SCREENSHOTS = process.env['SKEP_SCREENSHOTS'];
-export const DESKTOP = { width: 1280, height: 800 };
+const DESKTOP = { width: 1280, height: 800 };
 export const PHONE = { width: 390, height: 720 };
 const VARIANTS = [
   ['dark', 'dark', DESKTOP],
@@ -30,6 +30,8 @@ interface DashboardBrowser {
   readonly editor: (on?: Page) => Locator;
   /** In both themes, and at a phone's width. */
   readonly snapshot: (name: string, on?: Page) => Promise<void>;
+  /** Takes a snapshot, and checks that the view fits a phone. */
+  readonly look: (name: string) => Promise<void>;
 }
 
 /** Chromium for all tests of a file. The helpers work on `main()` unless they are given another page. */
@@ -44,6 +46,17 @@ export function browserForFile(main: () => Page): DashboardBrowser {
   const confirm: DashboardBrowser['confirm'] = async (name, on = main()) => {
     await button(name, on.getByRole('dialog')).click();
     await on.getByRole('dialog').waitFor({ state: 'detached' });
+  };
+  const snapshot: DashboardBrowser['snapshot'] = async (name, on = main()) => {
+    if (SCREENSHOTS === undefined) return;
+    const original = on.viewportSize() ?? DESKTOP;
+    for (const [variant, colorScheme, size] of VARIANTS) {
+      await on.emulateMedia({ colorScheme });
+      await on.setViewportSize(size);
+      await on.evaluate(() => globalThis.scrollTo(0, 0));
+      await on.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
+    }
+    await on.setViewportSize(original);
   };
   return {
     button,
@@ -78,16 +91,12 @@ export function browserForFile(main: () => Page): DashboardBrowser {
       await button(name).click();
       await confirm(name);
     },
-    snapshot: async (name, on = main()) => {
-      if (SCREENSHOTS === undefined) return;
-      const original = on.viewportSize() ?? DESKTOP;
-      for (const [variant, colorScheme, size] of VARIANTS) {
-        await on.emulateMedia({ colorScheme });
-        await on.setViewportSize(size);
-        await on.evaluate(() => globalThis.scrollTo(0, 0));
-        await on.screenshot({ path: `${SCREENSHOTS}/${name}-${variant}.png`, fullPage: true });
-      }
-      await on.setViewportSize(original);
+    snapshot,
+    look: async (name) => {
+      await snapshot(name);
+      await main().setViewportSize(PHONE);
+      expect(await main().evaluate(() => globalThis.document.documentElement.scrollWidth), name).toBe(PHONE.width);
+      await main().setViewportSize(DESKTOP);
     },
   };
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { eventually, mustRunCommand, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { BROKEN_IMAGE, clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
-import { browserForFile, DESKTOP, PHONE, rawCall } from './dashboard-browser.ts';
+import { browserForFile, PHONE, rawCall } from './dashboard-browser.ts';
 import { startRegistries } from '../image-registry.ts';
 import { expectIntact } from '../losses.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
@@ -31,7 +31,7 @@ describe("the dashboard's views, through its route", () => {
   const directory = mkdtempSync(`${tmpdir()}/skep-dashboard-views-`);
   afterAll(() => rmSync(directory, { recursive: true }));
   let page;
-  const { launch, open, see, link, button, visit, confirm, act, editor, snapshot } = browserForFile(() => page);
+  const { launch, open, see, link, button, visit, confirm, act, editor, snapshot, look } = browserForFile(() => page);
 
   const root = (...args) => fixture.cluster.mustSwarmctl(args);
   const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
@@ -59,12 +59,10 @@ describe("the dashboard's views, through its route", () => {
     await button('Reveal values', scope).click();
   }
 
-  /** The view must fit a phone. */
-  async function look(name) {
-    await snapshot(name);
-    await page.setViewportSize(PHONE);
-    expect(await page.evaluate(() => globalThis.document.documentElement.scrollWidth), name).toBe(PHONE.width);
-    await page.setViewportSize(DESKTOP);
+  /** On a volume's page, its last backup has the time that its list of backups has. */
+  async function seeOneTime() {
+    const taken = await page.getByRole('region', { name: 'Backups' }).locator('time').first().innerText();
+    await see(taken, page.locator('dt:text-is("Last backup") + dd'));
   }
 
   beforeAll(async () => {
@@ -201,6 +199,8 @@ describe("the dashboard's views, through its route", () => {
     await root('cluster', 'update', '--backup-repository', s3.repository, ...secrets);
     await act('Back up');
     await button('Restore').waitFor();
+    await see(/succeeded\s*took/, operation());
+    await seeOneTime();
     await inDb('echo second > /data/rows');
     await button('Restore').click();
     await see('This replaces the data of shop_rows');
@@ -279,6 +279,10 @@ describe("the dashboard's views, through its route", () => {
     await visit('/volumes/shop_rows');
     await see('of stack shop', operation());
     await see(`part of backup ${id} of stack shop`);
+    await seeOneTime();
+    await link('Secrets').click();
+    await see("the cluster's backups", row('spare'));
+    await look('secrets-of-backups');
   });
 
   it('gives a viewer no buttons, no users and no environment values', async () => {

@@ -385,6 +385,11 @@ describe('the dashboard', () => {
     const second = await open(url);
     await see('already used', second);
     await snapshot('logged-out', second);
+    await first.goto(url.trim());
+    await see(/already used.*still logged in as/, first);
+    await snapshot('link-used', first);
+    await link('Nodes', first).click();
+    await first.getByText('already used').waitFor({ state: 'detached' });
     const token = await first.evaluate(() => localStorage.getItem('skep-session'));
     const { origin } = new URL(url);
     const statusOf = async (path, from, ...flags) => {
