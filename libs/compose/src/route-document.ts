@@ -1,11 +1,16 @@
 import type { Route, Routes } from '@skep/contracts';
 import { BACKEND_PROTOCOLS } from '@skep/objects';
 import type { DocumentTrace } from './document-path.ts';
-import { choice, flag, integer, list, mapping, type Schema, text } from './schema.ts';
+import { choice, flag, integer, list, mapping, type Schema, scalars, text } from './schema.ts';
 import { parseRoute, ROUTE_TLS_MODES, toRoute } from './values/route.ts';
 
 /** The long form of a route. Its keys are the options of `--route`, with underscores. */
-export type RouteDocument = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+export interface RouteDocument {
+  readonly host: string;
+  readonly [key: string]: Scalar | readonly string[] | Readonly<Record<string, Scalar>>;
+}
+
+type Scalar = string | number | boolean;
 
 export const ROUTES_KEY = 'x-routes';
 
@@ -29,6 +34,9 @@ export const routeSchema: Schema = {
       timeout: ['How long a task may be silent in a response (default 60s)', text('a duration such as 5m')],
       idle_timeout: ['How long a WebSocket or gRPC stream may be silent (default 1h)', text('a duration such as 5m')],
       check: ["Path that is requested to judge a release (default: the route's own)", text('a path such as /health')],
+      compress: ['Compress text responses with gzip', flag],
+      set_header: ['Response headers to set, by name', scalars('a mapping of header names to values')],
+      remove_header: ['Response headers to remove', list('a list of header names')],
     },
     ['host'],
   ),
@@ -58,21 +66,33 @@ export function toRoutes(
     const path = [ROUTES_KEY, index];
     const isShort = typeof given === 'string';
     const parsed = isShort ? parseRoute(given) : toRoute(optionsOf(given));
-    const route = trace.accept<Route | undefined>(path, isShort ? given : String(given['host']), parsed, undefined);
+    const route = trace.accept<Route | undefined>(path, isShort ? given : given.host, parsed, undefined);
     if (route === undefined) continue;
     const specPath = `routes.items[${items.push(route) - 1}]`;
     trace.setOrigin(specPath, path);
     for (const [field, key] of Object.entries(ORIGINS)) {
       if (!isShort && key in given) trace.setOrigin(`${specPath}.${field}`, [...path, key]);
     }
+    for (const [at, { name, value }] of (isShort ? [] : (route.responses?.headers ?? [])).entries()) {
+      const keys = value === undefined ? ['remove_header'] : ['set_header', name];
+      trace.setOrigin(`${specPath}.responses.headers[${at}]`, [...path, ...keys]);
+    }
   }
   return items.length === 0 ? undefined : { items };
 }
 
 function optionsOf(document: RouteDocument): readonly (readonly [string, string])[] {
-  return Object.entries(document).flatMap(([key, given]) => {
-    // Without an address the route would be open to everybody, so an empty list is an invalid value.
-    const texts = typeof given === 'object' ? (given.length === 0 ? [''] : given) : [String(given)];
-    return texts.map((one) => [key.replaceAll('_', '-'), one] as const);
-  });
+  return Object.entries(document).flatMap(([key, given]) =>
+    textsOf(key, given).map((one) => [key.replaceAll('_', '-'), one] as const),
+  );
+}
+
+function textsOf(key: string, given: RouteDocument[string]): readonly string[] {
+  if (typeof given !== 'object') return [String(given)];
+  // The rest of a name with a colon would be read as the value.
+  if (key === 'set_header')
+    return Object.entries(given).map(([name, one]) => (name.includes(':') ? '' : `${name}:${one}`));
+  const texts = Object.values(given).map(String);
+  // Without an address the route would be open to everybody, so an empty list is an invalid value.
+  return key === 'allow' && texts.length === 0 ? [''] : texts;
 }

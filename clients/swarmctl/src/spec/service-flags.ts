@@ -165,7 +165,7 @@ export const LISTS: readonly ListFlag[] = [
     what:
       'a domain name, with options such as app.example.com:80,tls=acme|internal|off,cert=SECRET,key=SECRET,' +
       'protocol=http|h2c|https,exact,hsts,strip-prefix,redirect=HOST,allow=CIDR,basic-auth=SECRET,' +
-      'sticky-cookie=NAME,timeout=60s,idle-timeout=1h,check=PATH',
+      'sticky-cookie=NAME,timeout=60s,idle-timeout=1h,check=PATH,compress,set-header=NAME:VALUE,remove-header=NAME',
   },
   {
     name: 'depends-on',

@@ -17,3 +17,8 @@ export function parseCsvFields(text: string): Parsed<readonly string[]> {
     if ((afterQuoted ?? afterPlain) === '') return value(fields);
   }
 }
+
+/** As parseCsvFields reads them. Fields with white space are quoted too, so that a record stays one word of a list. */
+export function formatCsvFields(fields: readonly string[]): string {
+  return fields.map((field) => (/[",\s]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field)).join(',');
+}

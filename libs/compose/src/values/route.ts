@@ -1,6 +1,6 @@
-import type { Route, RouteTls } from '@skep/contracts';
-import { BACKEND_PROTOCOLS, formatDuration, protocolOf } from '@skep/objects';
-import { parseCsvFields } from './csv.ts';
+import type { Route, RouteHeader, RouteTls } from '@skep/contracts';
+import { BACKEND_PROTOCOLS, formatDuration, protocolOf, UNCHANGED_RESPONSES } from '@skep/objects';
+import { formatCsvFields, parseCsvFields } from './csv.ts';
 import { parseDuration } from './duration.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
@@ -23,9 +23,9 @@ const choice =
     choices.includes(given) ? value({ [field]: given }) : problem(`one of ${choices.join(', ')}`);
 
 const toggle =
-  (toFields: (isOn: boolean) => Partial<Route>): Option =>
-  (given) =>
-    /^(true|false|)$/.test(given) ? value(toFields(given !== 'false')) : problem('true or false');
+  (toFields: (isOn: boolean, route: Route) => Partial<Route>): Option =>
+  (given, route) =>
+    /^(true|false|)$/.test(given) ? value(toFields(given !== 'false', route)) : problem('true or false');
 
 const duration =
   (field: 'responseTimeoutMs' | 'idleTimeoutMs'): Option =>
@@ -33,6 +33,12 @@ const duration =
     const parsed = parseDuration(given);
     return parsed.kind === 'value' ? value({ [field]: parsed.value }) : parsed;
   };
+
+function withHeader({ responses = UNCHANGED_RESPONSES }: Route, header: RouteHeader): Partial<Route> {
+  return { responses: { ...responses, headers: [...responses.headers, header] } };
+}
+
+const REPEATABLE = new Set(['allow', 'set-header', 'remove-header']);
 
 /** The options of the long form. Whether their values make sense is checked with the whole spec. */
 const OPTIONS: ReadonlyMap<string, Option> = new Map(
@@ -56,6 +62,15 @@ const OPTIONS: ReadonlyMap<string, Option> = new Map(
     timeout: duration('responseTimeoutMs'),
     'idle-timeout': duration('idleTimeoutMs'),
     check: text((checkPath) => ({ checkPath })),
+    compress: toggle((compress, { responses = UNCHANGED_RESPONSES }) =>
+      compress ? { responses: { ...responses, compress } } : {},
+    ),
+    'set-header': (given, route) => {
+      const [name = '', ...parts] = given.split(':');
+      if (parts.length === 0) return problem('NAME:VALUE');
+      return value(withHeader(route, { name: name.trim(), value: parts.join(':').trim() }));
+    },
+    'remove-header': text((name, route) => withHeader(route, { name })),
   }),
 );
 
@@ -81,9 +96,12 @@ export function toRoute(options: readonly (readonly [name: string, given: string
   const seen = new Set<string>();
   for (const [name, given] of options) {
     const parsed = OPTIONS.get(name)?.(given, route);
-    if (parsed === undefined) return problem(`one of the options ${[...OPTIONS.keys()].join(', ')}, not "${name}"`);
+    if (parsed === undefined) {
+      const hint = seen.has('set-header') ? '. Quote a header with commas, as in "set-header=Vary: A, B"' : '';
+      return problem(`one of the options ${[...OPTIONS.keys()].join(', ')}, not "${name}"${hint}`);
+    }
     if (parsed.kind === 'problem') return problem(`${parsed.expected} for ${name}`);
-    if (seen.has(name) && name !== 'allow') return problem(`${name} only once`);
+    if (seen.has(name) && !REPEATABLE.has(name)) return problem(`${name} only once`);
     seen.add(name);
     route = { ...route, ...parsed.value };
   }
@@ -93,10 +111,10 @@ export function toRoute(options: readonly (readonly [name: string, given: string
   return value({ ...route, path: route.path.replace(/\/$/, '') });
 }
 
-/** The routes of a service's label, which are separated by white space. */
+/** The routes of a service's label, which are separated by white space outside quoted options. */
 export function parseRouteList(given: string): Parsed<readonly Route[]> {
   const routes: Route[] = [];
-  for (const word of given.split(/\s+/).filter(Boolean)) {
+  for (const word of given.match(/(?:(?<=,)"(?:[^"]|"")*"|\S)+/g) ?? []) {
     const parsed = parseRoute(word);
     if (parsed.kind === 'problem') return parsed;
     routes.push(parsed.value);
@@ -124,9 +142,13 @@ export function formatRoute(route: Route): string {
     ['timeout', responseTimeoutMs === undefined ? undefined : formatDuration(responseTimeoutMs)],
     ['idle-timeout', idleTimeoutMs === undefined ? undefined : formatDuration(idleTimeoutMs)],
     ['check', route.checkPath],
+    ['compress', route.responses?.compress === true ? 'true' : undefined],
+    ...(route.responses?.headers ?? []).map(({ name, value: given }) =>
+      given === undefined ? ['remove-header', name] : ['set-header', `${name}:${given}`],
+    ),
   ];
   const written = options.flatMap(([name, given]) => (given === undefined ? [] : [`${name}=${given}`]));
-  return [`${host}${path}${port === undefined ? '' : `:${port}`}`, ...written].join(',');
+  return formatCsvFields([`${host}${path}${port === undefined ? '' : `:${port}`}`, ...written]);
 }
 
 function toHost(given: string): string {

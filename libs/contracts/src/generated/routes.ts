@@ -63,6 +63,23 @@ export interface Route {
   readonly backendTls?: boolean;
   /** The path that the proxy requests from the route's service before and after a release. Default: `path`, or "/". */
   readonly checkPath?: string;
+  /** To take the last one from a service, send it empty: an update whose routes all leave it out keeps it. */
+  readonly responses?: RouteResponses;
+}
+
+/** What the proxy changes in a route's responses. */
+export interface RouteResponses {
+  /** Compresses text with gzip for the clients that accept it. */
+  readonly compress: boolean;
+  /** At most 20, each with another name. */
+  readonly headers: readonly RouteHeader[];
+}
+
+/** Replaces every header of this name, in any case. */
+export interface RouteHeader {
+  readonly name: string;
+  /** Printable ASCII. Unset removes the header. */
+  readonly value?: string;
 }
 
 /** Makes a stack's routes answer 503. */

@@ -509,6 +509,8 @@ export interface ProxyDescription {
   readonly maintenancePages?: boolean;
   /** The worker takes ProbeRoutes. */
   readonly probesRoutes?: boolean;
+  /** The worker applies a route's `responses`. */
+  readonly changesResponses?: boolean;
 }
 
 /** Why a worker exits. */

@@ -397,7 +397,8 @@ export {
   asRoutesUpdate,
   BACKEND_PROTOCOLS,
   type BackendProtocol,
-  mentionsSwitches,
+  omittedFieldsOf,
+  UNCHANGED_RESPONSES,
   protocolOf,
   routeNameOf,
   routesOf,
@@ -426,6 +427,7 @@ export {
   meaningsOf,
 } from './images/stack-images.ts';
 export { findRouteObstacle } from './networks/route-obstacle.ts';
+export { validateRouteHeaders } from './validation/header-check.ts';
 export { MAINTENANCE_PAGE_BYTES_MAX, validateMaintenance, validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';
 export {

@@ -8,7 +8,7 @@ import type { Cluster } from '@skep/contracts';
  * 12. The messages of stored updates and volume operations have fields for their reasons and for what they quote. Also
  *     `runOnce`, `checkPath`, `firstStart`, `withoutRestartPolicy`, `healthyBefore` and a backup policy's `database`.
  *     A task's `hostname` and `memoryKills`, and a pin's `taskHostnames`. Stacks' backups, and host paths' restores.
- *     The kinds `tag` and `upgrade`, `checkImages`, and a receiver's news.
+ *     The kinds `tag` and `upgrade`, `checkImages`, a receiver's news, and a route's `responses`.
  */
 export const FEATURE_LEVEL_SUPPORTED = 12;
 

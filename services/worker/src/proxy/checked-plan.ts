@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { compareText } from '@skep/base';
-import type { Maintenance, RouteTls } from '@skep/contracts';
+import type { Maintenance, RouteResponses, RouteTls } from '@skep/contracts';
 import {
   type BackendProtocol,
   type IpRange,
@@ -12,6 +12,7 @@ import {
   ROUTE_DEFAULTS,
   routeNameOf,
   tlsOf,
+  validateRouteHeaders,
 } from '@skep/objects';
 import type { PlannedBackend, PlannedRoute, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
 
@@ -71,6 +72,8 @@ export interface PoolKind {
   readonly protocol: BackendProtocol;
   readonly stickyCookie?: string;
   readonly rootsPem?: string;
+  /** A header's value may appear in a file only with escapes. */
+  readonly responses?: RouteResponses;
 }
 
 /** HAProxy's limits. */
@@ -177,9 +180,10 @@ function closedRoute({ route, serviceName, maintenance }: PlannedRoute): Checked
 
 function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): CheckedRoute {
   const { route, backendRootsPem } = planned;
-  const { redirectTo, stickyCookie, basicAuth } = route;
+  const { redirectTo, stickyCookie, basicAuth, responses } = route;
   if (redirectTo !== undefined && (!HOST.test(redirectTo) || redirectTo.startsWith('*'))) invalid('redirect');
   if (stickyCookie !== undefined && !COOKIE_NAME.test(stickyCookie)) invalid('sticky cookie');
+  if (validateRouteHeaders(route).length > 0) invalid('list of response headers');
   return {
     ...closedRoute(planned),
     isClosed: false,
@@ -192,6 +196,7 @@ function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): Check
     kind: {
       protocol: protocolOf(route) ?? 'http',
       ...(stickyCookie !== undefined && { stickyCookie }),
+      ...(responses !== undefined && { responses }),
       ...(backendRootsPem !== undefined && {
         rootsPem: pemBlocks(backendRootsPem, CERTIFICATE_BLOCK) || invalid('root certificate'),
       }),

@@ -7,6 +7,7 @@ import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
 import { LACKS_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
 import { renderPageFiles } from './render-pages.ts';
+import { responseLines } from './render-responses.ts';
 import { IS_STICKY, twinLines } from './render-reuse.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
@@ -140,6 +141,7 @@ function renderPool({ name, kind, slots }: Pool): string {
       'set-timeout tunnel var(txn.idle_ms)',
     ]),
     ...(kind.stickyCookie === undefined ? [] : stickyRules(name, kind.stickyCookie)),
+    ...responseLines(kind),
   ];
   const choice = kind.stickyCookie === undefined ? [] : [`use-server %[var(txn.sticky)] if ${IS_STICKY}`];
   const options = serverOptionsOf(kind);

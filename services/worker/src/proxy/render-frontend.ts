@@ -1,9 +1,18 @@
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT, ROUTE_DEFAULTS } from '@skep/objects';
-import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
+import type { CheckedPlan } from './checked-plan.ts';
 import { DEFAULTS, fromVersion, JAIL, REPEAT_SERVER, requestRules, section } from './render-common.ts';
 import { COUNTER_SECTIONS, countingLines, TIMING_LINES } from './render-counters.ts';
 import { CERTIFICATE_LIST } from './render-certificates.ts';
-import { ARRIVAL_LINES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
+import {
+  ARRIVAL_LINES,
+  DIRECT_HOP,
+  HOP_RULES,
+  HOP_SOCKET,
+  http2Lines,
+  IS_HOP,
+  RESUMING_RULES,
+  renderHop,
+} from './render-hops.ts';
 import { renderLoginHops } from './render-logins.ts';
 import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
 import { POOL_CHOICE, REPEATABLE_RULE, renderRepeats } from './render-reuse.ts';
@@ -41,6 +50,7 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
     section('defaults', ['mode http', 'option abortonclose']),
     section('frontend local', [
       `bind unix@${JAIL}/${HOP_SOCKET} mode 666 accept-proxy`,
+      ...http2Lines(plan).resuming,
       ...requestRules([REPEATABLE_RULE, ...RESUMING_RULES]),
       ...serving,
     ]),
@@ -61,8 +71,8 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
       ...(plan.isLeaving ? ['http-after-response set-header connection close unless { status 101 }'] : []),
     ]),
     renderProbeFrontend(plan.routes),
-    renderHop(DIRECT_HOP, HOP_SOCKET),
-    renderLoginHops(passwordListsOf(plan)),
+    renderHop(DIRECT_HOP, HOP_SOCKET, plan),
+    renderLoginHops(plan),
   ].join('');
 }
 

@@ -1,7 +1,7 @@
 // Each password list has an HAProxy process of its own, because hashes are slow: HAProxy computes one for each user
 // when it starts, and one for each login. A request with an unknown login takes a hop through that process, which adds
 // its verdict as headers.
-import type { PasswordList } from './checked-plan.ts';
+import { type CheckedPlan, type PasswordList, passwordListsOf } from './checked-plan.ts';
 import { requestRules, section } from './render-common.ts';
 import { HOP_SOCKET, hopLines, IS_HOP, renderHop } from './render-hops.ts';
 import { fieldOf, NONE } from './render-maps.ts';
@@ -36,10 +36,12 @@ export function loginNameOf({ digest }: PasswordList): string {
 }
 
 /** The main process's sections. */
-export function renderLoginHops(lists: readonly PasswordList[]): string {
+export function renderLoginHops(plan: CheckedPlan): string {
   return [
     section(`backend ${LOGIN_TABLE}`, ['stick-table type binary len 32 size 10k expire 10m']),
-    ...lists.map(loginNameOf).map((name) => renderHop(name, `${name}.sock`)),
+    ...passwordListsOf(plan)
+      .map(loginNameOf)
+      .map((name) => renderHop(name, `${name}.sock`, plan)),
   ].join('');
 }
 

@@ -39,6 +39,21 @@ function changes(before, after) {
   return computeCommands(running, next).map(({ line }) => line.replace(/host-\w+/, 'HOST').replace(/,.*/, ''));
 }
 
+it("keeps a route's compression and headers in its own pool, but for two rules of hops", () => {
+  const sectionsWith = (options) =>
+    renderFiles(setupOf(check([route('a.test'), route('b.test', options)])))
+      .values()
+      .flatMap((file) => file.split('\n\n'))
+      .toArray();
+  const plain = sectionsWith({});
+  const changedBy = (responses) =>
+    sectionsWith({ responses }).flatMap((text) => (plain.includes(text) ? [] : text.split('\n')[0]));
+  const own = ['backend p1', 'backend p1_reuse'];
+  expect(changedBy({ compress: false, headers: [{ name: 'a', value: 'b' }] })).toEqual(own);
+  expect(changedBy({ compress: true, headers: [] })).toEqual(['frontend local', 'backend hop', ...own]);
+  expect(plain.join()).not.toMatch(/compression|txn\.http2/);
+});
+
 describe('checking a plan', () => {
   const texts = ['\nMARK', ' MARK', ';MARK', ',MARK', "'MARK", '"MARK', '%[MARK]', '$MARK', '#MARK', '\\MARK', ')MARK'];
 
@@ -52,6 +67,8 @@ describe('checking a plan', () => {
       route('f.test', { basicAuth: { source: 'user' } }),
       route('g.test', { basicAuth: { source: 'hash' } }),
       route('h.test', {}, [{ ...task(1), address: `10.0.0.1${text}` }]),
+      route('i.test', { responses: { headers: [{ name: `name${text}` }] } }),
+      route('j.test', { responses: { headers: [{ name: 'name', value: `\r${text}` }] } }),
       { ...route('good.test', { stickyCookie: 'name' }, [{ ...task(1), id: text }]), serviceName: text },
     ];
     const plan = check(routes, {
@@ -62,7 +79,7 @@ describe('checking a plan', () => {
     });
     const logins = passwordListsOf(plan).map((list) => renderLoginConfig(list, MACHINE));
     expect([...renderFiles(setupOf(plan)), ...logins].join()).not.toContain('MARK');
-    expect(plan.problems).toHaveLength(9);
+    expect(plan.problems).toHaveLength(11);
     expect(plan.routes.filter(({ backends }) => backends.length > 0).map(({ name }) => name)).toEqual(['good.test']);
     expect([...plan.certificates.keys()]).toEqual(['good.test']);
   });

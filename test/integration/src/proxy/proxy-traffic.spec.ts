@@ -1,12 +1,14 @@
 // One node's proxy with real HAProxy, against small servers on its loopback interface. There is no cluster.
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect as connectHttp2, constants, createServer as createHttp2Server } from 'node:http2';
 import { createServer as createHttpsServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createGunzip, gunzipSync, gzipSync } from 'node:zlib';
 import { eventually, Lab, mustRunCommand } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { expectNoneLost } from '../losses.ts';
@@ -20,6 +22,11 @@ const CLOSED_PORT = 9;
 const GRPC = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
 const LOGIN = { authorization: `Basic ${btoa('ann:secret')}` };
 const AUTH = { basicAuth: { source: 'users', name: 'users' } };
+const GZIP = { 'accept-encoding': 'gzip' };
+const COMPRESS = { responses: { compress: true, headers: [] } };
+const VARIES_BY_BOTH = expect.stringMatching(/^Origin, ?Accept-Encoding$/);
+/** Several of HAProxy's buffers. */
+const PAGE = randomBytes(50_000).toString('hex');
 
 let lab, node, credentials;
 let isVersion3;
@@ -47,6 +54,16 @@ function answerAs(id) {
     response.setHeader('peer-port', request.socket.remotePort);
     response.end(JSON.stringify({ id, url: request.url, headers: request.headers }));
   };
+}
+
+/** Answers with the status and the headers in the query. It holds the response open at a path that ends in "/hold". */
+function answerAsAsked(request, response) {
+  const { pathname, searchParams } = new URL(request.url, 'http://task');
+  if (pathname === '/flaky' && (droppedCount += 1) % 2 === 1) return void dropConnection(request);
+  const { status = 200, ...headers } = Object.fromEntries(searchParams);
+  response.writeHead(Number(status), { 'content-type': 'text/html; charset=utf-8', ...headers });
+  if (pathname.endsWith('/hold')) return void held.push(response), response.write(PAGE.slice(0, 1_000));
+  response.end(headers['content-encoding'] === 'gzip' ? gzipSync(PAGE) : PAGE);
 }
 
 async function startTask(id, server, address = '127.0.0.1') {
@@ -174,6 +191,8 @@ describe("a node's proxy", () => {
     });
     await startTask('grpc', grpc);
     for (const id of ['h2a', 'h2b']) await startTask(id, createHttp2Server(answerAs(id)));
+    await startTask('asked', createServer(answerAsAsked));
+    await startTask('h2asked', createHttp2Server(answerAsAsked));
     isVersion3 = !/version 2\./.test(await mustRunCommand(['haproxy', '-v']));
   });
 
@@ -565,6 +584,124 @@ describe("a node's proxy", () => {
     const hstsOf = async (url) => (await node.get(url)).headers['strict-transport-security'];
     expect(await hstsOf(`https://${APP}/x`)).toBe('max-age=31536000');
     for (const url of [`http://${APP}/x`, `https://${APP}/api`]) expect(await hstsOf(url), url).toBeUndefined();
+  });
+
+  it('compresses text for the routes and clients that ask for it, and leaves the rest alone', async () => {
+    await serve([
+      route(APP, ['asked'], COMPRESS),
+      route(`${APP}/plain`, ['asked']),
+      route(`${APP}/h2`, ['h2asked'], { ...COMPRESS, protocol: 'h2c' }),
+      route(H2C, ['grpc'], { ...COMPRESS, protocol: 'h2c' }),
+    ]);
+    const socket = await node.connect(`https://${APP}`);
+    const ask = async (path, options) => {
+      const response = await node.open(`https://${APP}${path}`, { headers: GZIP, socket, ...options });
+      const body = await buffer(response);
+      const isPacked = response.headers['content-encoding'] === 'gzip';
+      return { ...response.headers, isPacked, isWhole: String(isPacked ? gunzipSync(body) : body) === PAGE };
+    };
+    const packed = { isPacked: true, isWhole: true, vary: 'Accept-Encoding' };
+    droppedCount = 0;
+    for (const path of ['/', '/h2', '/flaky', '/?content-type=application/json']) {
+      expect(await ask(path), path).toMatchObject(packed);
+    }
+    expect(await ask('/', { method: 'POST' })).toMatchObject(packed);
+    const file = await ask(`/?etag="1"&accept-ranges=bytes&vary=Origin&content-length=${PAGE.length}`);
+    expect(file).toMatchObject({ ...packed, etag: 'W/"1"', vary: VARIES_BY_BOTH });
+    expect([file['accept-ranges'], file['content-length']]).toEqual([undefined, undefined]);
+    const plain = { isPacked: false, isWhole: true };
+    for (const headers of [{}, { 'accept-encoding': 'br, gzip;q=0' }]) {
+      const unchanged = { ...plain, etag: '"1"', 'accept-ranges': 'bytes', vary: 'Accept-Encoding' };
+      expect(await ask('/?etag="1"&accept-ranges=bytes', { headers })).toMatchObject(unchanged);
+    }
+    const types = ['text/event-stream', 'application/grpc', 'image/png'].map((type) => `/?content-type=${type}`);
+    for (const path of ['/plain', ...types]) {
+      const answer = await ask(path);
+      expect([answer.isPacked, answer.isWhole, answer.vary], path).toEqual([false, true, undefined]);
+    }
+    for (const query of ['status=206', 'cache-control=no-transform', 'content-encoding=br']) {
+      expect(await ask(`/?${query}`), query).toMatchObject(plain);
+    }
+    expect(await ask('/?content-encoding=gzip')).toMatchObject(packed);
+    for (const [path, method] of [['/?content-length=9', 'HEAD'], ['/?status=204'], ['/?status=304&content-type=']]) {
+      expect(await ask(path, { method }), path).toMatchObject({ isPacked: false, vary: 'Accept-Encoding' });
+    }
+    (await openWebSocket(`https://${APP}`)).destroy();
+    (await openGrpc(`https://${H2C}`)).destroy();
+  });
+
+  it('sends compressed text as it comes, and shows every client a cut', async () => {
+    await serve([
+      route(APP, ['asked'], COMPRESS),
+      route(`${APP}/locked`, ['asked'], { ...COMPRESS, ...AUTH }),
+      route(`${APP}/h2`, ['h2asked'], { ...COMPRESS, protocol: 'h2c' }),
+    ]);
+    const cut = () => dropConnection(held.pop());
+    for (const path of ['/hold', '/hold?content-length=2000', '/h2/hold']) {
+      const response = await node.open(`https://${APP}${path}`, { headers: GZIP });
+      const [first] = await once(response.pipe(createGunzip()), 'data');
+      // Some versions keep the last bytes until more come.
+      expect(String(first).slice(0, 900)).toBe(PAGE.slice(0, 900));
+      cut();
+      await expect(once(response, 'end'), path).rejects.toThrow('aborted');
+    }
+    // A first login takes a hop, and before version 3 so does a POST.
+    for (const [method, path] of [
+      ['GET', '/hold'],
+      ['POST', '/hold'],
+      ['GET', '/locked/hold'],
+    ]) {
+      const session = await openHttp2(`https://${APP}`);
+      const asked = { ...GZIP, ...LOGIN, ':method': method, ':path': `${path}?content-length=2000` };
+      const stream = session.request(asked).end();
+      const [[headers]] = await Promise.all([once(stream, 'response'), once(stream, 'data')]);
+      expect(headers['content-encoding'], `${method} ${path}`).toBe(isVersion3 ? 'gzip' : undefined);
+      cut();
+      await new Promise((end) => stream.on('error', () => {}).on('close', end));
+      expect(stream.rstCode, `${method} ${path}`).toBeGreaterThan(constants.NGHTTP2_NO_ERROR);
+      session.destroy();
+    }
+  });
+
+  it("sets and removes a route's response headers, with each value as it is written", async () => {
+    const everyCharacter = String.fromCharCode(...Array.from({ length: 95 }, (_, index) => 126 - index), 33);
+    const values = {
+      'x-all': everyCharacter,
+      'x-code': `%[src] %ci 100% %% $HOME "\${HOME}" # \\n \\x41 'a'   if { b } \\`,
+      if: 'unless',
+      vary: 'Origin',
+      'cache-control': 'max-age=60',
+      'strict-transport-security': 'max-age=1; preload',
+      // With this the route has nearly all the bytes that it may.
+      'x-long': 'a; '.repeat(920).trim(),
+    };
+    const headers = [...Object.entries(values).map(([name, value]) => ({ name, value })), { name: 'Server' }];
+    const options = { hsts: true, responses: { compress: false, headers } };
+    await serve([
+      route(APP, ['asked'], options),
+      route(`${APP}/plain`, ['asked']),
+      route(`${APP}/down`, [], options),
+      route(`${APP}/locked`, ['asked'], { ...options, ...AUTH }),
+      route(`${APP}/all`, ['asked'], { stickyCookie: 'task', responses: { compress: true, headers } }),
+    ]);
+    const query = '?server=app&x-all=own&set-cookie=a';
+    droppedCount = 0;
+    const statuses = { '/': 200, '/flaky': 200, '/down': 503, '/locked': 401 };
+    for (const [path, status] of Object.entries(statuses)) {
+      const answer = await node.get(`https://${APP}${path}${query}`);
+      expect(answer, path).toMatchObject({ status, headers: values });
+      expect(answer.headers.server).toBeUndefined();
+    }
+    expect(await node.get(`http://${APP}/`)).toMatchObject({ status: 308, headers: values });
+    const plain = await node.get(`https://${APP}/plain${query}`);
+    expect([plain.headers.server, plain.headers['x-all'], plain.headers.if]).toEqual(['app', 'own', undefined]);
+    expect((await node.get(`https://${APP}/all${query}`, { headers: GZIP })).headers).toMatchObject({
+      ...values,
+      'content-encoding': 'gzip',
+      vary: VARIES_BY_BOTH,
+      'cache-control': 'max-age=60, private',
+      'set-cookie': ['a', expect.stringMatching(/^task=/)],
+    });
   });
 
   it("gives a host its own RSA certificate beside a wildcard's ECDSA one", async () => {

@@ -101,8 +101,11 @@ describe('a route', () => {
 
   it('changes without restarting a task', async () => {
     const before = (await fixture.running('web', 3)).map(containerOf);
-    await update('--route-add', 'host=other.test,port=80,tls=off', 'web');
+    await update('--route-add', 'host=other.test,port=80,tls=off,compress,"set-header=X-Site: a, b"', 'web');
     await everyNodeReaches('other.test', 3);
+    const url = urlOf('w1');
+    const { stdout } = await fixture.cluster.client.exec(['curl', '-si', '--noproxy', '*', '-HHost:other.test', url]);
+    expect(stdout).toContain('x-site: a, b\r\n');
     await update('--route-rm', 'other.test', 'web');
     await until('the route is gone', async () => expect((await get('w2', 'other.test')).status).toBe(404));
     expect((await fixture.running('web', 3)).map(containerOf)).toEqual(before);

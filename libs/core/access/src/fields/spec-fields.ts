@@ -242,6 +242,7 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
           certificate: { fields: open('source', 'name') },
           key: { fields: open('source', 'name') },
           basicAuth: { fields: open('source', 'name') },
+          responses: { fields: { ...open('compress'), headers: { fields: open('name', 'value') } } },
         },
       },
     },

@@ -3,6 +3,7 @@ import type {
   DnsSettings,
   ProxySettings,
   Route,
+  RouteResponses,
   RouteSecret,
   Routes,
   RouteTls,
@@ -56,15 +57,26 @@ export function routeUrl(route: Route): string {
   return `${tlsOf(route) === 'off' ? 'http' : 'https'}://${route.host}${route.path}`;
 }
 
-/** Whether one of the routes says anything about `exact`, `hsts` or `backendTls`. */
-export function mentionsSwitches(routes: readonly Route[]): boolean {
-  return routes.some(({ exact, hsts, backendTls }) => (exact ?? hsts ?? backendTls) !== undefined);
+export const UNCHANGED_RESPONSES: RouteResponses = { compress: false, headers: [] };
+
+/** The fields that clients have learnt together, each with the value that turns it off. */
+const LATER_FIELDS: readonly Partial<Route>[] = [
+  { exact: false, hsts: false, backendTls: false },
+  { responses: UNCHANGED_RESPONSES },
+];
+
+/** The groups of later fields that `before` uses and that no route of `items` mentions, turned off. */
+export function omittedFieldsOf(items: readonly Route[], before: readonly Route[]): Partial<Route> {
+  const mentions = (routes: readonly Route[], group: Partial<Route>): boolean =>
+    routes.some((route) => Object.keys(group).some((field) => route[field as keyof Route] !== undefined));
+  const omitted = LATER_FIELDS.filter((group) => mentions(before, group) && !mentions(items, group));
+  return omitted.reduce((all, group) => ({ ...all, ...group }), {});
 }
 
-/** The routes as an update of `before` must send them. The managers keep those options if it mentions none. */
+/** The routes as an update of `before` must send them. The managers keep the later fields that it omits. */
 export function asRoutesUpdate(items: readonly Route[], before: Routes | undefined): Routes {
-  const dropsLast = mentionsSwitches(before?.items ?? []) && !mentionsSwitches(items);
-  return { items: dropsLast ? items.map((route) => ({ ...route, exact: false })) : items };
+  const omitted = omittedFieldsOf(items, before?.items ?? []);
+  return { items: items.map((route) => ({ ...route, ...omitted })) };
 }
 
 export function secretsOfRoute({ certificate, key, basicAuth }: Route): readonly RouteSecret[] {

@@ -13,6 +13,7 @@ import {
   tlsOf,
 } from '../networks/routes.ts';
 import { PORT_MAX } from './endpoint-check.ts';
+import { checkRouteHeaders } from './header-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 
 const ROUTES_PER_SERVICE_MAX = 100;
@@ -106,6 +107,8 @@ function checkDashboardRoute(list: ProblemList, route: Route): void {
   list.check(tlsOf(route) !== 'off', 'dashboard.tls', 'off', 'TLS, because the page sends its session token');
   list.check(redirectTo === undefined, 'dashboard.redirectTo', redirectTo, 'no redirect');
   list.check(!route.checkPath, 'dashboard.checkPath', route.checkPath, 'no check, because it has no releases');
+  const own = 'no compress, set-header or remove-header, because the dashboard decides on its own responses';
+  list.check(route.responses === undefined, 'dashboard.responses', host, own);
   list.check(protocol === 'http', 'dashboard.protocol', protocol, 'http');
 }
 
@@ -128,6 +131,7 @@ function checkRoute(list: ProblemList, at: string, route: Route): void {
     list.check(/^[\w-]{1,64}$/.test(stickyCookie), `${at}.stickyCookie`, stickyCookie, expected);
   }
   if (route.checkPath !== undefined) checkProbedPath(list, `${at}.checkPath`, route, route.checkPath);
+  checkRouteHeaders(list, at, route);
   for (const key of ['responseTimeoutMs', 'idleTimeoutMs'] as const) {
     const given = route[key];
     const isInRange = given === undefined || (Number.isInteger(given) && given >= 1_000 && given <= 7 * DAY_MS);

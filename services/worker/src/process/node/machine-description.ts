@@ -54,6 +54,7 @@ export function machineDescriber(parts: {
         extendedOptions: true,
         maintenancePages: true,
         probesRoutes: true,
+        changesResponses: true,
       },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),

@@ -1,23 +1,35 @@
 // Options of routes and of the proxy that an update keeps unless it mentions them.
 import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
-import { deepEqual, mentionsSwitches, routeNameOf, routesOf, tlsOf } from '@skep/objects';
+import {
+  deepEqual,
+  hostnameOf,
+  omittedFieldsOf,
+  routeNameOf,
+  routesOf,
+  tlsOf,
+  UNCHANGED_RESPONSES,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { isUpgraded, type StoreView } from '@skep/store';
+import { requireUpgraded } from '../base/errors.ts';
+import { findOldProxies, RESPONSE_OPTIONS } from './route-status.ts';
 
 /**
- * Routes that mention none of `exact`, `hsts` and `backendTls` keep the stored ones if they are otherwise equal.
+ * Routes that omit fields which an older client does not know keep the stored ones if they are otherwise equal.
  * Throws RpcError if they are not, since it is then unknown which route is meant.
  */
 export function withKeptSwitches(given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const [items, before] = [routesOf(given), stored?.routes?.items ?? []];
   if (items.length === 0) return given;
-  if (mentionsSwitches(items) || !mentionsSwitches(before)) return { ...given, routes: { items: items.map(tidied) } };
-  const asRead = before.map((route) => tidied({ ...route, exact: false, hsts: false, backendTls: false }));
+  const omitted = omittedFieldsOf(items, before);
+  if (deepEqual(omitted, {})) return { ...given, routes: { items: items.map(tidied) } };
+  const asRead = before.map((route) => tidied({ ...route, ...omitted }));
   if (deepEqual(items, asRead)) return { ...given, routes: { items: before } };
+  const options = omitted.responses === undefined ? 'exact, hsts or protocol=https' : RESPONSE_OPTIONS;
   throw new RpcError(
     'failed-precondition',
-    "routes: the service's routes use exact, hsts or protocol=https, and the update leaves these fields out. " +
-      'Upgrade swarmctl, or send them as true or false.',
+    `routes: the service's routes use ${options}, and the update leaves these fields out. ` +
+      'Upgrade swarmctl, or send them, if only as false or empty.',
   );
 }
 
@@ -43,6 +55,14 @@ export function refuseIneffectiveOptions(view: StoreView, spec: ServiceSpec, ser
       throw new RpcError('failed-precondition', `Route ${name}: check needs an upgrade of every manager first.`);
     }
     const before = stored.find((one) => routeNameOf(one) === name);
+    if (route.responses !== undefined && !deepEqual(route.responses, before?.responses)) {
+      const subject = `Route ${name}: ${RESPONSE_OPTIONS}`;
+      const [old] = findOldProxies(requireUpgraded(view, subject));
+      if (old !== undefined) {
+        const problem = `${subject} would be ignored by the older worker on ${hostnameOf(old)}`;
+        throw new RpcError('failed-precondition', `${problem}. Upgrade it first.`);
+      }
+    }
     if (!hasIdleHsts(route, settings) || (before !== undefined && hasIdleHsts(before, settings))) continue;
     throw new RpcError(
       'failed-precondition',
@@ -58,11 +78,12 @@ export function hasIdleHsts(route: Route, settings: ProxySettings | undefined): 
 }
 
 /** A switch that is off is stored as absent. */
-function tidied({ exact, hsts, backendTls, ...route }: Route): Route {
+function tidied({ exact, hsts, backendTls, responses, ...route }: Route): Route {
   return {
     ...route,
     ...(exact === true && { exact }),
     ...(hsts === true && { hsts }),
     ...(backendTls === true && { backendTls }),
+    ...(responses !== undefined && !deepEqual(responses, UNCHANGED_RESPONSES) && { responses }),
   };
 }

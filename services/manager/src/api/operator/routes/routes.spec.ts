@@ -176,6 +176,42 @@ describe("a service's routes", () => {
   });
 });
 
+describe('compress and response headers', () => {
+  it('survive a client that writes the routes back without them, and go when a file drops them', async () => {
+    const { deploy, update, routesOf, stored } = cluster();
+    await deploy(routes('a.test,hsts,compress,remove-header=Server'));
+    for (const asRead of ['a.test,hsts', 'a.test']) await update('shop_web', routes(asRead));
+    expect(routesOf('shop_web')).toEqual(['a.test,hsts=true,compress=true,remove-header=Server']);
+    await expect(update('shop_web', routes('a.test:81,hsts'))).rejects.toThrow('use compress, set-header or');
+    await deploy(routes('a.test,hsts'));
+    expect(stored('shop_web').spec.routes).toEqual(routes('a.test,hsts').routes);
+  });
+
+  it('are refused while a manager would drop them, and for the dashboard', async () => {
+    const { create, enable, store } = cluster();
+    await expect(enable({ dashboard: parseRoute('ui.test,compress').value })).rejects.toThrow('no compress');
+    store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 11 } });
+    await expect(create('a', routes('a.test,compress'))).rejects.toThrow('needs all managers on this version');
+  });
+
+  it('are refused beside an older proxy, and name one that comes later', async () => {
+    const { create, update, enable, getProxy, store } = cluster();
+    const join = (id, abilities) => {
+      const description = { hostname: id, proxy: { problem: '', serving: true, ...abilities } };
+      const object = aNode({ id, status: { state: 'ready', address: '10.0.0.1' }, description });
+      store.seed({ action: 'create', kind: 'node', object });
+    };
+    await enable();
+    join('new', { changesResponses: true });
+    await create('a', routes('a.test,compress'));
+    join('old');
+    await expect(create('b', routes('b.test,compress'))).rejects.toThrow('ignored by the older worker on old');
+    await update('a', routes('a.test:81,compress'));
+    const problems = Object.fromEntries((await getProxy()).nodes.map(({ hostname, problem }) => [hostname, problem]));
+    expect(problems).toMatchObject({ new: '', old: expect.stringContaining('too old') });
+  });
+});
+
 describe('exact, hsts, protocol=https and the PROXY protocol', () => {
   const BALANCERS = { proxyProtocolFrom: { items: ['10.0.0.0/24'] } };
 
