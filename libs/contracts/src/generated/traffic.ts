@@ -86,6 +86,15 @@ export interface FailedRequest {
   readonly revision?: number;
   /** When the leader heard of the first. */
   readonly firstAtMs?: number;
+  /** As in FailureSample, for the latest. */
+  readonly timeout?: ExpiredTimeout;
+}
+
+/** The limit of a route at which the proxy stopped waiting for a task. */
+export interface ExpiredTimeout {
+  readonly durationMs: number;
+  /** It was the route's `idle_timeout_ms`, as for gRPC, and not its `response_timeout_ms`. */
+  readonly isIdleTimeout: boolean;
 }
 
 /**
@@ -132,4 +141,6 @@ export interface FailureSample {
    * proxy remembers no such answer.
    */
   readonly workedAgoMs?: number;
+  /** Set for the proxy's own 504, and not for one that a task has sent. */
+  readonly timeout?: ExpiredTimeout;
 }

@@ -811,6 +811,7 @@ export type {
   WrittenServices,
 } from './stacks.ts';
 export type {
+  ExpiredTimeout,
   FailedRequest,
   FailureSample,
   ListFailedRequestsRequest,

@@ -1,3 +1,4 @@
+import type { ExpiredTimeout } from '@skep/contracts';
 import { poolOf, sectionsOf } from './pools.ts';
 import { REPEAT_SERVER } from './render-common.ts';
 
@@ -62,20 +63,23 @@ export interface FailureLine {
   readonly unansweredCount: number;
   /** The start of the second in which this method and path were last answered below 500. 0 if that is unknown. */
   readonly workedAtMs: number;
+  readonly timeout?: ExpiredTimeout;
   readonly method: string;
   /** One character for each byte. */
   readonly path: string;
 }
 
 /** Six fields of the syslog header, and then FAILURE_FORMAT. */
-const FAILURE = /^(?:\S+ ){6}failed \d+ (\w+) (\w+) (\S+) (5\d\d) (\S+) (-|\d+) (-|\d+) ((?:[0-9A-F]{2})+) (\S+)/;
+const FAILURE =
+  /^(?:\S+ ){6}failed \d+ (\w+) (\w+) (\S+) (5\d\d) (\S+) (-|\d+) (-|\d+) (-|\d+) (-|\d+) ((?:[0-9A-F]{2})+) (\S+)/;
 
 /** Reads lines of FAILURES_RING. It also has requests that were not counted as 5xx, which are left out. */
 export function parseFailures(lines: readonly string[]): FailureLine[] {
   return lines.flatMap((line) => {
-    const [, frontend, section = '', slot = '', status, answer, count, worked, hex = '', method] =
+    const [, frontend, section = '', slot = '', status, answer, count, limitMs, grpcMs, worked, hex = '', method] =
       FAILURE.exec(line) ?? [];
     if (method === undefined || slot === REPEAT_SERVER || (answer === '-' && count === '-')) return [];
+    const isExpired = status === '504' && answer === '-';
     return {
       pool: poolOf(section),
       slot,
@@ -83,6 +87,7 @@ export function parseFailures(lines: readonly string[]): FailureLine[] {
       status: Number(status),
       unansweredCount: Number(count) || 0,
       workedAtMs: (Number(worked) || 0) * 1000,
+      ...(isExpired && { timeout: { durationMs: Number(limitMs), isIdleTimeout: grpcMs !== '-' } }),
       method,
       path: Buffer.from(hex, 'hex').toString('latin1'),
     };

@@ -78,6 +78,7 @@ export const TIMING_LINES = [
 /** `parseFailures` reads it. The method comes last, because it can be of any length. */
 const FAILURE_FORMAT = [
   'failed %rt %f %b %s %ST %[var(txn.answer)] %[var(txn.unanswered)]',
+  '%[var(txn.response_ms)] %[var(txn.grpc_ms)]',
   `%[${PATH_KEY},table_gpt0(${PATHS_TABLE})]`,
   `%[var(txn.path),bytes(0,${TRAFFIC_LIMITS.pathLength}),hex] %HM`,
 ].join(' ');

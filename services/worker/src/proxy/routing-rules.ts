@@ -206,7 +206,7 @@ const OPTIONS = [
   'set-var(txn.location) str(https://),concat(,txn.host),concat(,txn.target) if { var(txn.insecure) -m found }',
   'set-var(txn.location) var(txn.scheme),concat(://,txn.redirect),concat(,txn.target) ' +
     `if !{ var(txn.redirect) -m str -- ${NONE} } !{ var(txn.insecure) -m found }`,
-  `set-var(txn.response_ms) var(txn.idle_ms) if ${IS_GRPC}`,
+  `set-var(txn.response_ms) var(txn.idle_ms),set-var(txn.grpc_ms) if ${IS_GRPC}`,
   'set-header x-forwarded-prefix %[var(txn.prefix)] unless { var(txn.stripped) -m str 0 }',
 ];
 

@@ -43,7 +43,7 @@ export class TrafficTally implements AnswerSink {
     timeCounts[bucket] = (timeCounts[bucket] ?? 0) + count;
   }
 
-  addFailure(source: Source, { status, workedAgoMs, ...texts }: Omit<FailureSample, 'count'>): void {
+  addFailure(source: Source, { status, workedAgoMs, timeout, ...texts }: Omit<FailureSample, 'count'>): void {
     const { failures } = this.sumOf(source);
     const method = toVisible(texts.method, TRAFFIC_LIMITS.methodLength);
     const path = toVisible(texts.path, TRAFFIC_LIMITS.pathLength);
@@ -51,7 +51,14 @@ export class TrafficTally implements AnswerSink {
     const at = found === -1 ? failures.length : found;
     if (at >= SAMPLE_FAILURES_MAX) return;
     const count = (failures[at]?.count ?? 0) + 1;
-    failures[at] = { method, path, status, count, ...(workedAgoMs !== undefined && { workedAgoMs }) };
+    failures[at] = {
+      method,
+      path,
+      status,
+      count,
+      ...(workedAgoMs !== undefined && { workedAgoMs }),
+      ...(timeout && { timeout }),
+    };
   }
 
   /** The reports that are due. Call it only after a successful read. */

@@ -9,7 +9,7 @@ const slotsOf = (ids) => ids.map((id) => ({ backend: { id }, isRetired: false })
 function line(number, slot, { path = '/', isAnswered = false } = {}) {
   const outcome = isAnswered ? '500 5:p0:1 -' : `502 - ${number}`;
   const hex = Buffer.from(path).toString('hex').toUpperCase();
-  return `<131>1 TIME - haproxy 7 - failed ${number} public p0_reuse ${slot} ${outcome} - ${hex} GET -`;
+  return `<131>1 TIME - haproxy 7 - failed ${number} public p0_reuse ${slot} ${outcome} 60000 - - ${hex} GET -`;
 }
 
 function aProxy() {

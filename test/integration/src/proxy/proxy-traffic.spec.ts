@@ -171,6 +171,12 @@ async function trafficOf(name) {
   return traffic;
 }
 
+/** The timeouts that the agent has reported with a route's failures, by method. */
+async function timeoutsOf(name) {
+  const failures = (await node.ask({ do: 'traffic' })).flatMap((one) => (one.route === name ? one.failures : []));
+  return Object.fromEntries(failures.map(({ method, timeout }) => [method, timeout]));
+}
+
 describe("a node's proxy", () => {
   beforeAll(async () => {
     lab = await Lab.create({ name: 'proxy-traffic', hosts: [{ name: 'n1' }] });
@@ -1003,6 +1009,24 @@ describe("a node's proxy", () => {
     });
   });
 
+  it("reports which timeout has caused a 504, and none for a task's own", async () => {
+    const name = `${H2C}/slow`;
+    const options = { stripPrefix: true, protocol: 'h2c', responseTimeoutMs: 300, idleTimeoutMs: 400 };
+    await serve([route(name, ['h2a'], options)]);
+    await Promise.all([
+      statusOf(`https://${name}/silent`),
+      statusOf(`https://${name}/silent`, { method: 'POST', headers: { 'content-type': 'application/grpc' } }),
+      statusOf(`https://${name}/status/504`, { method: 'PUT' }),
+    ]);
+    await soon('the reports', async () => {
+      expect(await timeoutsOf(name)).toStrictEqual({
+        GET: { durationMs: 300, isIdleTimeout: false },
+        POST: { durationMs: 400, isIdleTimeout: true },
+        PUT: undefined,
+      });
+    });
+  });
+
   it('counts a repeat that times out once', async () => {
     await serve([route(`${APP}/late`, ['a'], { stripPrefix: true, responseTimeoutMs: 2_000 })]);
     const waiting = statusOf(`https://${APP}/late/silent`);
@@ -1016,6 +1040,7 @@ describe("a node's proxy", () => {
       for (const code of ['2xx', '5xx'])
         expect(metrics).toContain(`/late",service="web",code="${code}",process="worker"} 1\n`);
       expect((await trafficOf(`${APP}/late`)).counts).toEqual({ a: [2, 0, 1] });
+      expect(await timeoutsOf(`${APP}/late`)).toEqual({ GET: { durationMs: 2_000, isIdleTimeout: false } });
     });
   });
 

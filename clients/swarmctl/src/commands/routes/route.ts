@@ -9,6 +9,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { describeAge, describeComing } from '../../output/formatting/age.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { addListFlags, beginsWith, readFilters } from '../../output/formatting/selection.ts';
+import { timeoutNotes } from '../../output/services/timeout-notes.ts';
 import { failureListing } from '../../output/services/traffic-listing.ts';
 
 const FILTERS = {
@@ -71,7 +72,7 @@ function addErrors(parent: Command, terminal: Terminal): Command {
       traffic.listFailedRequests({ services: [], ...(host !== undefined && { host }) }, READ),
     );
     printListing(terminal.out, flags, failureListing(requests, terminal.now()));
-    for (const warning of warnings) warn(terminal, warning);
+    for (const warning of [...timeoutNotes(requests), ...warnings]) warn(terminal, warning);
   });
 }
 

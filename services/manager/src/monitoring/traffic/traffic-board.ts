@@ -247,13 +247,15 @@ export class TrafficBoard {
   }
 
   private noteFailure(key: RouteKey, task: Task | undefined, failure: FailureSample): void {
-    const { method, path, status, count, workedAgoMs } = failure;
+    const { method, path, status, count, workedAgoMs, timeout } = failure;
     const atMs = this.clock.wallTimeMs();
     const sum = (before?: { count: number }): number => Math.min(count + (before?.count ?? 0), Number.MAX_SAFE_INTEGER);
     const kind = [method, path, status, task?.id].join(' ');
-    this.failures.update(textOf(key), kind, (before) => {
-      return { method, path, status, task, firstAtMs: before?.firstAtMs ?? atMs, atMs, count: sum(before) };
-    });
+    this.failures.update(textOf(key), kind, (before) => ({
+      ...{ method, path, status, task, atMs, ...(timeout && { timeout }) },
+      firstAtMs: before?.firstAtMs ?? atMs,
+      count: sum(before),
+    }));
     if (task === undefined) return;
     const nowMs = this.timeline.nowMs();
     this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => {

@@ -83,6 +83,13 @@ it('warns of an unchanged service whose errors began with the release behind it'
   expect(answersWarning).toContain('8 of the last 8');
 });
 
+it('lists a 504 with the timeout that caused it', () => {
+  const { monitor, report } = aWorld();
+  const expired = { status: 504, timeout: { durationMs: 5_000, isIdleTimeout: false } };
+  report('na', failing('/', expired));
+  expect(monitor.listFailures({ services: [] }, viewerOf('shop')).requests).toMatchObject([expired]);
+});
+
 describe('the figures of a route', () => {
   it('have the percentiles of all nodes together', async () => {
     const { report, frame } = aWorld();
