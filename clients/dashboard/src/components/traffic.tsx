@@ -1,5 +1,6 @@
 import type { FailedRequest, SeriesPoint, SeriesSubject } from '@skep/contracts';
 import { spanFor, totalsSince, type TrafficTotals } from '@skep/dashboard-model';
+import { timeoutNotes } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useCall } from '../session/hooks.ts';
@@ -119,6 +120,7 @@ function FailedRequests({ requests }: { readonly requests: readonly FailedReques
   const { shown, more } = useFirst(requests, FAILURES_AT_ONCE, 'on-click');
   return (
     <>
+      <Warnings texts={timeoutNotes(requests)} />
       <Table
         rows={shown}
         empty={<p class="muted">The present leader knows of no recent answer with 5xx.</p>}

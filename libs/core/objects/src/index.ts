@@ -426,6 +426,7 @@ export {
   isUntrustedName,
   meaningsOf,
 } from './images/stack-images.ts';
+export { timeoutNotes } from './networks/timeout-notes.ts';
 export { findRouteObstacle } from './networks/route-obstacle.ts';
 export { validateRouteHeaders } from './validation/header-check.ts';
 export { MAINTENANCE_PAGE_BYTES_MAX, validateMaintenance, validateProxySettings } from './validation/route-check.ts';

@@ -1,6 +1,6 @@
 import type { CertificateStatus, RouteStatus } from '@skep/contracts';
 import { READ } from '@skep/deploy/control';
-import { ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
+import { ROUTE_DEFAULTS, routeNameOf, timeoutNotes, tlsOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -9,7 +9,6 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { describeAge, describeComing } from '../../output/formatting/age.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { addListFlags, beginsWith, readFilters } from '../../output/formatting/selection.ts';
-import { timeoutNotes } from '../../output/services/timeout-notes.ts';
 import { failureListing } from '../../output/services/traffic-listing.ts';
 
 const FILTERS = {

@@ -1,5 +1,5 @@
 import type { FailedRequest } from '@skep/contracts';
-import { formatDuration } from '@skep/objects';
+import { formatDuration } from '../duration.ts';
 
 /** For each route and limit among the proxy's own 504s, a line that says which option ended the wait. */
 export function timeoutNotes(requests: readonly FailedRequest[]): string[] {
