@@ -33,7 +33,7 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
   const other = useSeries(releaseSpan ?? span, releaseSpan === undefined || releaseSpan === span ? [] : [subject]);
   const recent = releaseSpan && (releaseSpan === span ? period : other).value;
   const sinceRelease =
-    release && recent ? [[`Since ${release.label}`, describeTotals(totalsSince(recent, release.atMs))] as const] : [];
+    release && recent ? [[`Since ${isStack ? 'revision' : 'version'} ${release.label.slice(1)}`, describeTotals(totalsSince(recent, release.atMs))] as const] : [];
   const actions = (
     <div class="toolbar">
       <span class="muted">Dashed lines mark {isStack ? 'revisions' : 'versions'}.</span>

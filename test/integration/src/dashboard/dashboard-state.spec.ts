@@ -184,7 +184,7 @@ describe('the dashboard, while the cluster changes around it', () => {
   it('says since when a node is down, to start it, and which services need it', async () => {
     await fixture.cluster.node('w2').kill();
     await link('Overview').click();
-    await see(/down since [\d-]+ \d\d:\d\d UTC: .* Start the machine.* lost for good/, region('Problems'));
+    await see(/down since [\d-]+ \d\d:\d\d UTC .* Start the machine.* lost for good/, region('Problems'));
     await see('It would fit on node w2, which is down. Start that node.', region('Problems'));
     await look('overview-down');
   });

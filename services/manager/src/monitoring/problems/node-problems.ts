@@ -102,7 +102,7 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
     const isDown = status.state === 'down';
     const isMaintenance = spec.availability === 'drain' || (!isDown && description?.plannedStop !== undefined);
     const cause = status.message || 'Its worker has no connection to the leader.';
-    const since = `It has been down since ${minuteOf(status.sinceAtMs)}: ${cause.replace(/\.$/, '')}.`;
+    const since = `It has been down since ${minuteOf(status.sinceAtMs)} (${cause.replace(/\.$/, '')}).`;
     const reason = isDown ? `${since} ${remedyForDown(view, node, members)}` : cause;
     const title = `Node ${name} is ${status.state}`;
     const severity = isDown ? 'error' : 'warning';
