@@ -1,4 +1,4 @@
-import type { FailedRequest, SeriesPoint, SeriesSubject } from '@skep/contracts';
+import type { FailedRequest, GetSeriesResponse, SeriesPoint, SeriesSpan, SeriesSubject } from '@skep/contracts';
 import { spanFor, totalsSince, type TrafficTotals } from '@skep/dashboard-model';
 import { timeoutNotes } from '@skep/objects';
 import type { VNode } from 'preact';
@@ -27,13 +27,6 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
   const isStack = subject.kind === 'stack-traffic';
   const selection = isStack ? { services: [], stack: subject.id } : { services: [subject.id] };
   const failures = useCall('listFailedRequests', selection, useTick());
-  const period = useSeries(span, [subject]);
-  const [release] = releases;
-  const releaseSpan = release && spanFor((period.value?.endAtMs ?? 0) - release.atMs);
-  const other = useSeries(releaseSpan ?? span, releaseSpan === undefined || releaseSpan === span ? [] : [subject]);
-  const recent = releaseSpan && (releaseSpan === span ? period : other).value;
-  const sinceRelease =
-    release && recent ? [[`Since ${isStack ? 'revision' : 'version'} ${release.label.slice(1)}`, describeTotals(totalsSince(recent, release.atMs))] as const] : [];
   const actions = (
     <div class="toolbar">
       <span class="muted">Dashed lines mark {isStack ? 'revisions' : 'versions'}.</span>
@@ -44,13 +37,13 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
     <>
       <Section title="Traffic" actions={actions}>
         <Warnings texts={failures.value?.warnings} />
-        {period.value && <Facts facts={[[SPANS[span], describeTotals(totalsSince(period.value))], ...sinceRelease]} />}
-        <Loaded from={period}>
-          {({ series, warning, ...times }) => (
+        <Loaded from={useSeries(span, [subject])}>
+          {(period) => (
             <>
-              <Warnings texts={[warning].filter(Boolean)} />
-              <Charts timeline={{ ...times, points: series[0]?.points ?? [], marks: releases }} />
-              {series[0]?.points.some(({ partial }) => partial) && (
+              <Warnings texts={[period.warning].filter(Boolean)} />
+              <Totals {...{ subject, releases, span, period }} />
+              <Charts timeline={{ ...period, points: period.series[0]?.points ?? [], marks: releases }} />
+              {period.series[0]?.points.some(({ partial }) => partial) && (
                 <p class="muted">Shaded times are partial: they lack any requests to a node that did not report.</p>
               )}
             </>
@@ -62,6 +55,21 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
       </Section>
     </>
   );
+}
+
+interface TotalsProps extends TrafficProps {
+  readonly span: SeriesSpan;
+  readonly period: GetSeriesResponse;
+}
+
+/** For the charts' period, and since the newest release, which may need another span. */
+function Totals({ subject, releases: [release], span, period }: TotalsProps): VNode {
+  const needed = release && spanFor(period.endAtMs - release.atMs);
+  const other = useSeries(needed ?? span, needed === undefined || needed === span ? [] : [subject]).value;
+  const recent = needed === span ? period : needed && other;
+  const facts: [string, VNode][] = [[SPANS[span], describeTotals(totalsSince(period))]];
+  if (release && recent) facts.push(['Since the last release', describeTotals(totalsSince(recent, release.atMs))]);
+  return <Facts facts={facts} />;
 }
 
 function describeTotals({ requestCount, clientErrorCount, serverErrorCount }: TrafficTotals): VNode {

@@ -147,15 +147,15 @@ describe('a service with one replica and a named volume', () => {
   });
 
   it.each([
-    ['drained', 'spec', { availability: 'drain' }, { availability: 'active' }],
-    ['down', 'status', { state: 'down' }, { state: 'ready' }],
-  ])('waits while its node is %s, names the ways out, and comes back', (state, part, away, back) => {
+    ['drained', 'spec', { availability: 'drain' }, { availability: 'active' }, 'Activate .* active a".*move data'],
+    ['down', 'status', { state: 'down' }, { state: 'ready' }, 'Start the node'],
+  ])('waits while its node is %s, names the ways out, and comes back', (state, part, away, back, first) => {
     const world = withDatabase();
     world.node('a', part, away);
     // On a node that is down, the stranded task keeps its place beside the one that waits.
     const reason = world.live('db').find(({ status }) => status.state === 'pending').status.error;
     expect(reason).toContain(`volume "data" is on node a, which is ${state}.`);
-    expect(reason).toMatch(/Wait .*volume move data .*volume restore data .*volume release data/);
+    expect(reason).toMatch(new RegExp(`${first}.*volume restore data .*volume release data`));
     world.node('a', part, back);
     expect(world.where('db')).toEqual(['a']);
   });

@@ -18,6 +18,8 @@ const node = (parts = {}) => [
     description: { hostname: 'alpha', ...parts.description },
   }),
 ];
+const DOWN = 'error: Node alpha is down: It has been down since 1970-01-01 00:00 UTC (no heartbeat).';
+const START = 'Start the machine, its Docker Engine and skep-worker.';
 const down = (parts) => node({ status: { state: 'down', message: 'no heartbeat' }, ...parts });
 const web = ({ spec, ...parts } = {}) => [
   'service',
@@ -102,7 +104,7 @@ describe('a node', () => {
   const faults = (...items) => ({ description: { faults: { items } } });
   it.each([
     [{}, []],
-    [{ status: { state: 'down', message: 'no heartbeat' } }, ['error: Node alpha is down: no heartbeat']],
+    [{ status: { state: 'down', message: 'no heartbeat' } }, [`${DOWN} ${START}`]],
     [{ status: { state: 'down' }, spec: { availability: 'drain' } }, []],
     [{ status: { state: 'disconnected' }, description: { plannedStop: 'worker' } }, []],
     ...['disconnected', 'unknown'].map((state) => [
@@ -327,11 +329,11 @@ it.each([
 });
 
 it.each([
-  [[], 'If the machine is lost for good, run "swarmctl volume restore --lost-node alpha".'],
+  [[], `${START} If the machine is lost for good, run "swarmctl volume restore --lost-node alpha".`],
   [[{ nodeId: 'n1', voter: true, reachable: true }], 'Its manager answers, so check that its worker is running.'],
 ])('suggests a restore for a node that is down only if nothing on it answers: %j', (members, remedy) => {
   const lines = linesOf([down(), ['pin', { id: 'rows', nodeId: 'n1' }]], { quorum: { hasLeader: true, members } });
-  expect(lines).toEqual([`error: Node alpha is down: no heartbeat. ${remedy}`]);
+  expect(lines).toEqual([`${DOWN} ${remedy}`]);
 });
 
 it.each([
@@ -362,7 +364,7 @@ describe('a down node whose machine has joined again', () => {
 
   it('has its volumes adopted, and only the others restored', () => {
     expect(adviceOf(again(['rows']), pin('rows'), pin('files'))).toBe(
-      'error: Node alpha is down: no heartbeat. Another node of that name has a copy of rows. ' +
+      `${DOWN} ${START} Another node of that name has a copy of rows. ` +
         'If it is the same machine, run "swarmctl volume adopt --all n9". ' +
         'Only for data that is lost for good, run "swarmctl volume restore --lost-node n1".',
     );

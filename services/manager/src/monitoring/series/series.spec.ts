@@ -89,6 +89,7 @@ describe('series', () => {
     await record(1, served(aRoute(45, { timeCounts: [45] }), aRoute(30, { timeCounts: [30], clientErrorCount: 30 })));
     await record(2, served(aRoute(0), aRoute(15, { serviceId: 'api', timeCounts: [0, 0, 15], serverErrorCount: 15 })));
     expect((await read('week', 3, [SHOP])).series[0].points[0].traffic).toEqual({
+      ...{ requestCount: 90, clientErrorCount: 30, serverErrorCount: 15 },
       requestsPerSecond: 3,
       clientErrorsPerSecond: 1,
       serverErrorsPerSecond: 0.5,
