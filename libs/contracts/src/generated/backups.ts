@@ -205,8 +205,8 @@ export interface VolumeBackupStatus {
   /** What `error` quotes. */
   readonly quoted?: QuotedOutput;
   /**
-   * The time that the repository has for the latest successful backup, which is by its node's clock. Unset until the
-   * repository has been listed after that backup.
+   * The time that the repository has for the latest successful backup, which is by its node's clock. Unset if the
+   * repository could not be listed then.
    */
   readonly takenAtMs?: number;
 }

@@ -286,7 +286,6 @@ export {
   positionOfSuccess,
   repositorySinceMs,
   withFoundBackups,
-  withTakenTime,
 } from './backups/last-backup.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {

@@ -63,12 +63,6 @@ function isInRepository(cluster: Cluster | undefined, atMs: number): boolean {
   return cluster?.backups !== undefined && atMs > (cluster.backups.emptyAtMs ?? -1);
 }
 
-/** Dates the volume's last backup as the repository's listing does. `snapshots` are oldest first. */
-export function withTakenTime(pin: VolumePin, snapshots: readonly VolumeSnapshot[], clusterId: string): VolumePin {
-  const newest = snapshots.findLast((one) => one.volume === pin.id && one.clusterId === clusterId);
-  return newest === undefined ? pin : { ...pin, backup: { ...pin.backup, takenAtMs: newest.takenAtMs } };
-}
-
 /** Notes what a repository that has just been set has of the volume. `snapshots` are this cluster's, oldest first. */
 export function withFoundBackups(pin: VolumePin, snapshots: readonly VolumeSnapshot[], checkedAtMs: number): VolumePin {
   const own = snapshots.filter(({ volume, stack }) => volume === pin.id && stack === pin.stack);

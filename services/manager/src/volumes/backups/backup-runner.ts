@@ -2,14 +2,7 @@ import { Permits } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import type { StackRevision, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import {
-  currentCopyOf,
-  describeCommit,
-  findUntagged,
-  repositorySinceMs,
-  toVolumeSnapshots,
-  withTakenTime,
-} from '@skep/objects';
+import { currentCopyOf, describeCommit, findUntagged, repositorySinceMs } from '@skep/objects';
 import { revisionDigestOf } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
@@ -155,10 +148,17 @@ async function backUp(
       throw new Interruption('the stack was deployed');
   }
   await group.save({ phase: 'finishing' });
+  // Only a listing has the snapshots' times. It runs beside the commit, and the backup counts without it.
+  const listing = restic.snapshots().catch(() => []);
   await saverOf(lead).writer.commit(
     view.cluster()?.id ?? '',
     savers.flatMap(({ drafts }) => drafts),
   );
+  const listed = await listing;
+  const takenAtMsOf = (run: OperationRun, volume: string): number | undefined => {
+    const draft = saverOf(run).drafts[run.operation.volumes.indexOf(volume)];
+    return draft && listed.find(({ id }) => id.startsWith(draft.snapshotId))?.takenAtMs;
+  };
   const created = found === undefined ? [`Created the repository ${restic.repository.address}.`] : [];
   // A backup taken by hand after an accident must not displace that day's scheduled one.
   const isOnSchedule = (volume: string): boolean => {
@@ -180,7 +180,7 @@ async function backUp(
         notes: [...created, ...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
       };
     },
-    (pin) => withOrigin(pin, sinceMs),
+    (pin, run) => withOrigin(pin, sinceMs, takenAtMsOf(run, pin.id)),
   );
 }
 
@@ -200,14 +200,12 @@ function describeWhole({ lead, volumes, stack }: OperationGroup, revision: Stack
   };
 }
 
-/** Notes which copy was saved, and in which repository. */
-function withOrigin(pin: VolumePin, sinceMs: number): VolumePin {
+/** Notes which copy was saved, when, and in which repository. */
+function withOrigin(pin: VolumePin, sinceMs: number, takenAtMs: number | undefined): VolumePin {
   const copy = currentCopyOf(pin);
   const { takenAtMs: _, ...backup } = pin.backup ?? {};
-  return {
-    ...pin,
-    backup: { ...backup, repositorySinceMs: sinceMs, ...(copy && { generation: copy.generation }) },
-  };
+  const known = { ...(copy && { generation: copy.generation }), ...(takenAtMs !== undefined && { takenAtMs }) };
+  return { ...pin, backup: { ...backup, repositorySinceMs: sinceMs, ...known } };
 }
 
 /**
@@ -267,19 +265,13 @@ async function tidy(group: OperationGroup, turns: RepositoryTurns): Promise<void
   try {
     const due = BACKUP_STATE.read(operation).appliesRetention ? group.volumes : [];
     const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
-    const clusterId = view.cluster()?.id ?? '';
-    const [untagged, listed] = [findUntagged(snapshots, clusterId), toVolumeSnapshots(snapshots)];
-    await group.save(
-      (run) => {
-        const { snapshotId: snapshot } = BACKUP_STATE.read(run.operation);
-        const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
-        const isUntagged = own === undefined || untagged.some(({ id }) => id === own.id);
-        return {
-          parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged, isUntidy: !isComplete }),
-        };
-      },
-      (pin) => withTakenTime(pin, listed, clusterId),
-    );
+    const untagged = findUntagged(snapshots, view.cluster()?.id ?? '');
+    await group.save((run) => {
+      const { snapshotId: snapshot } = BACKUP_STATE.read(run.operation);
+      const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
+      const isUntagged = own === undefined || untagged.some(({ id }) => id === own.id);
+      return { parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged, isUntidy: !isComplete }) };
+    });
   } catch (error) {
     if (!(error instanceof ResticFailure)) throw error;
     await group.save({ notes: [error.message] });

@@ -8,13 +8,7 @@ import type {
   StateBackups,
   VolumePin,
 } from '@skep/contracts';
-import {
-  computeScheduleStep,
-  repositoryDirectoryOf,
-  repositorySinceMs,
-  toVolumeSnapshots,
-  withTakenTime,
-} from '@skep/objects';
+import { computeScheduleStep, repositoryDirectoryOf, repositorySinceMs } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
@@ -172,8 +166,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
       const isOwn = repositoryDirectoryOf(store.view.cluster()?.backups?.repository ?? '') !== undefined;
       const engine = pool.engines().find((one) => one.nodeId === nodeId) ?? (isOwn ? undefined : pool.engines()[0]);
       const due = pins.filter(({ backup }) => backup?.retentionDue === true).map(({ id }) => id);
-      const tidying = engine && (await this.tidy(engine, due, signal));
-      if (tidying?.isComplete !== true) {
+      if (engine === undefined || !(await this.tidy(engine, due, signal)).isComplete) {
         this.tidyFailureCount += 1;
         this.notBeforeMs.tidy =
           clock.monotonicMs() + backOffMs(this.tidyFailureCount, TIDY_RETRY_MS, TIDY_RETRY_MS_MAX);
@@ -181,10 +174,10 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
       }
       this.tidyFailureCount = 0;
       if (nodeId === this.untidyNodeId) this.untidyNodeId = undefined;
-      const listed = toVolumeSnapshots(tidying.snapshots);
-      const tidied = pins.map(({ backup: { untidy: _, retentionDue: __, ...backup } = {}, ...pin }) =>
-        withTakenTime({ ...pin, backup }, listed, store.view.cluster()?.id ?? ''),
-      );
+      const tidied = pins.map(({ backup: { untidy: _, retentionDue: __, ...backup } = {}, ...pin }) => ({
+        ...pin,
+        backup,
+      }));
       await proposeChanges(
         store,
         tidied.map((pin) => writeOf('pin', pin)),
