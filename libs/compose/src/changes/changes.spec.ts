@@ -69,6 +69,11 @@ describe('the changed keys of a service', () => {
       'healthcheck: { test: curl -f "$$URL", start_period: 90s }',
       ['healthcheck.test:  > curl -f "$URL"', 'healthcheck.start_period:  > 1m30s'],
     ],
+    [
+      'x-routes: [{ host: a.test, compress: true, set_header: { A: "1", B: "2" } }]',
+      'x-routes: [{ host: a.test, compress: true, set_header: { A: "1", B: "3, 4" } }]',
+      ['x-routes: a.test set-header B: 2 > a.test set-header B: 3, 4'],
+    ],
     ['', 'deploy: { replicas: 0 }', ['deploy.replicas: 1 > 0']],
     ['', 'mem_limit: 64m', ['deploy.resources.limits.memory:  > 64MiB']],
     ['', 'deploy: { update_config: { delay: 5s } }', ['deploy.update_config.delay: 0s > 5s']],

@@ -23,7 +23,9 @@ import {
   isDefaultPolicy,
   mapRouteSecrets,
   REACH_STARTING_LABEL,
+  routeNameOf,
   stackOfSpec,
+  UNCHANGED_RESPONSES,
   UPGRADE_LABELS,
 } from '@skep/objects';
 import { STATIC_ORIGINS } from '../document-path.ts';
@@ -149,9 +151,7 @@ const WRITERS: Readonly<Record<string, Writer>> = {
     condition === undefined ? short(service) : `${short(service)} (${condition}${restart ? ', restart' : ''})`,
   ),
   onNodeDown: one((_: unknown, { spec }) => formatNodeDown(spec)),
-  'routes.items': each((route: Route, { short }) =>
-    formatRoute(mapRouteSecrets(route, ({ name, source }) => ({ name: short(name || source), source }))),
-  ),
+  'routes.items': routeEntries,
   'backups.items': backupEntries,
   // No key of the file sets these.
   'task.container.imageId': silent,
@@ -204,6 +204,18 @@ function environmentEntries(variables: readonly string[]): readonly Entry[] {
   return variables.map((variable) => {
     const [name, ...value] = variable.split('=');
     return { key: `environment.${name}`, text: writeText(value.join('=')) };
+  });
+}
+
+/** Each header is an item of its own, so that a change of one does not repeat the others. */
+function routeEntries(routes: readonly Route[], { key, short }: Place): readonly Entry[] {
+  return routes.flatMap(({ responses: { compress, headers } = UNCHANGED_RESPONSES, ...route }) => {
+    const named = mapRouteSecrets(route, ({ name, source }) => ({ name: short(name || source), source }));
+    const ofHeaders = headers.map(({ name, value }) =>
+      value === undefined ? `remove-header ${name}` : `set-header ${name}: ${value}`,
+    );
+    const own = formatRoute({ ...named, responses: { compress, headers: [] } });
+    return [own, ...ofHeaders.map((text) => `${routeNameOf(route)} ${text}`)].map((text) => ({ key, text }));
   });
 }
 
