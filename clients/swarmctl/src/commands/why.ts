@@ -1,5 +1,5 @@
 import type { ExplainTaskResponse, Node, Service, Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal, sameTaskSpec } from '@skep/objects';
+import { compareTaskStates, hasStoppedWorker, hostnameOf, isJob, isTerminal, sameTaskSpec } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
@@ -25,7 +25,6 @@ import {
   taskLines,
 } from '../output/services/why-service.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
-import { unknownNote } from '../output/services/service-rows.ts';
 
 interface WhyFlags {
   readonly format?: string;
@@ -84,7 +83,7 @@ async function whyService(
   const answer = await explainService(connection, service, nodes, nowMs);
   if (flags.format === 'json') return printJson(terminal.out, answer);
   const run = service.jobStatus?.runs.at(-1);
-  const count = `${answer.runningTasks} of ${answer.desiredTasks} tasks running${unknownNote(answer)}`;
+  const count = `${answer.runningTasks - (answer.unknownTasks ?? 0)} of ${answer.desiredTasks} tasks running`;
   const runState = run && describeRunState(run, await findWaitingRuns(connection.control, [service]));
   const job = `latest run ${runState ?? 'not started'}, ${answer.runningTasks} tasks running`;
   const state = answer.completed === true ? 'completed' : isJob(service.spec.mode) ? job : count;
@@ -123,6 +122,9 @@ async function explainService(
   const update = service.updateStatus;
   const silent = silentRuns(tasks, nodes, status?.completed);
   const running = wanted.filter((task) => task.status.state === 'running');
+  const unknown = nodes
+    .filter((node) => hasStoppedWorker(node) && running.some(({ nodeId }) => nodeId === node.id))
+    .map((node) => `The worker of node ${hostnameOf(node)} is stopped, so its tasks may have ended. Start it.`);
   return {
     ...(status ?? { serviceId: service.id, runningTasks: 0, desiredTasks: 0 }),
     name: service.spec.annotations.name,
@@ -136,7 +138,7 @@ async function explainService(
     lastFailureVersion: lastFailure && (await earlierVersionOf(connection, service, lastFailure)),
     lastLogLines: await readLastLogLines(connection, lastFailure),
     outOfMemory: tasks.filter((task) => task.status.memoryKills !== undefined),
-    warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silent])],
+    warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silent, ...unknown])],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
 }

@@ -176,7 +176,8 @@ describe('the dashboard, while the cluster changes around it', () => {
     const { stdout } = await fixture.cluster.swarmctl(['status']);
     expect(stdout).toContain('The state of a task of shop_web is unknown');
     expect(stdout).toContain('0 of 2 tasks running and 2 unknown');
-    expect(await root('service', 'ls')).toContain('1/1 (1 unknown)');
+    expect(await root('service', 'ls')).toContain('0/1 (1 unknown)');
+    expect(await root('why', 'shop_web')).toMatch(/0 of 1 tasks running[^]*The worker of node w2 is stopped/);
     await worker.start();
     await see(/^running$/, row('shop_cache'));
   });

@@ -29,14 +29,10 @@ export function describeUpdate({ service, status }: ListedService): string {
 }
 
 /** Running out of desired tasks, as in "2/3". For a job, completed out of desired tasks of its latest run. */
-/** What follows a count of running tasks. */
-export function unknownNote({ unknownTasks }: Pick<ServiceStatus, 'unknownTasks'>): string {
-  return unknownTasks === undefined ? '' : ` (${unknownTasks} unknown)`;
-}
-
 function describeReplicas(status: ServiceStatus): string {
-  const { runningTasks, desiredTasks, completedTasks, completed } = status;
-  if (completedTasks === undefined) return `${runningTasks}/${desiredTasks}${unknownNote(status)}`;
+  const { runningTasks, unknownTasks = 0, desiredTasks, completedTasks, completed } = status;
+  const unknown = unknownTasks > 0 ? ` (${unknownTasks} unknown)` : '';
+  if (completedTasks === undefined) return `${runningTasks - unknownTasks}/${desiredTasks}${unknown}`;
   // A job that has not run yet has no desired tasks.
   const isCompleted = completed === true || (desiredTasks > 0 && completedTasks >= desiredTasks);
   return `${completedTasks}/${desiredTasks} (${isCompleted ? 'completed' : 'incomplete'})`;
