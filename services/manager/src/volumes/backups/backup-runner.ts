@@ -148,13 +148,12 @@ async function backUp(
       throw new Interruption('the stack was deployed');
   }
   await group.save({ phase: 'finishing' });
-  // Only a listing has the snapshots' times. It runs beside the commit, and the backup counts without it.
-  const listing = restic.snapshots().catch(() => []);
   await saverOf(lead).writer.commit(
     view.cluster()?.id ?? '',
     savers.flatMap(({ drafts }) => drafts),
   );
-  const listed = await listing;
+  // Only a listing has the snapshots' times. The backup is complete, so it does not fail for want of them.
+  const listed = await restic.snapshots().catch(() => []);
   const takenAtMsOf = (run: OperationRun, volume: string): number | undefined => {
     const draft = saverOf(run).drafts[run.operation.volumes.indexOf(volume)];
     return draft && listed.find(({ id }) => id.startsWith(draft.snapshotId))?.takenAtMs;
