@@ -65,11 +65,22 @@ interface TotalsProps extends TrafficProps {
 /** For the charts' period, and since the newest release, which may need another span. */
 function Totals({ subject, releases: [release], span, period }: TotalsProps): VNode {
   const needed = release && spanFor(period.endAtMs - release.atMs);
-  const other = useSeries(needed ?? span, needed === undefined || needed === span ? [] : [subject]).value;
-  const recent = needed === span ? period : needed && other;
   const facts: [string, VNode][] = [[SPANS[span], describeTotals(totalsSince(period))]];
-  if (release && recent) facts.push(['Since the last release', describeTotals(totalsSince(recent, release.atMs))]);
+  if (release && needed) {
+    const recent =
+      needed === span ? (
+        describeTotals(totalsSince(period, release.atMs))
+      ) : (
+        <TotalsOfSpan subject={subject} span={needed} sinceAtMs={release.atMs} />
+      );
+    facts.push(['Since the last release', recent]);
+  }
   return <Facts facts={facts} />;
+}
+
+function TotalsOfSpan(props: { subject: SeriesSubject; span: SeriesSpan; sinceAtMs: number }): VNode {
+  const { value } = useSeries(props.span, [props.subject]);
+  return value === undefined ? <>…</> : describeTotals(totalsSince(value, props.sinceAtMs));
 }
 
 function describeTotals({ requestCount, clientErrorCount, serverErrorCount }: TrafficTotals): VNode {

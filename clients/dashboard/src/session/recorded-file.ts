@@ -15,9 +15,8 @@ export interface RecordedFile {
 export async function loadRecordedFile(stack: string): Promise<RecordedFile> {
   const { revisions } = await call('listRevisions', { stack });
   const newestNumber = revisions[0]?.number ?? 0;
-  for (const { number } of revisions.toSorted(
-    (a, b) => Number(a.rolledBack === true) - Number(b.rolledBack === true),
-  )) {
+  const preferred = revisions.toSorted((a, b) => Number(a.rolledBack === true) - Number(b.rolledBack === true));
+  for (const { number } of preferred) {
     const found = await call('getRevisionFile', { stack, number }).catch((error: unknown) => {
       if (!(error instanceof CallError) || error.code !== 'failed-precondition') throw error;
     });

@@ -66,7 +66,7 @@ function Editor({ stack, recorded }: { readonly stack: string; readonly recorded
   const change = (fields: Partial<StackFileRequest>): void =>
     setRequest((before) => {
       const next = { ...before, ...fields };
-      const baseNumber = readDraft(stack)?.baseNumber ?? newestNumber;
+      const baseNumber = draft?.baseNumber ?? newestNumber;
       saveDraft(stack, next.text === original ? undefined : { stack: next.stack, text: next.text, baseNumber });
       return next;
     });

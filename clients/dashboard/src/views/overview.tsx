@@ -1,5 +1,5 @@
 import type { MachineUsage } from '@skep/contracts';
-import type { NodeSummary } from '@skep/dashboard-model';
+import type { NodeSummary, TaskSummary } from '@skep/dashboard-model';
 import { isTerminal } from '@skep/objects';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
@@ -133,8 +133,8 @@ function NodeCard({ node, machine }: { node: NodeSummary; machine: MachineUsage 
   const picture = cluster();
   const tasks = picture
     .tasksOnNode(node.id)
+    .filter((task) => !isTerminal(task.state) || hasFailedLately(task))
     .map((task) => ({ ...task, ...describeTaskState(task), name: picture.nameOfTask(task) }))
-    .filter(({ state, tone, atMs }) => !isTerminal(state) || (tone === 'bad' && atMs > Date.now() - FAILURE_SHOWN_MS))
     .sort(byName);
   const isNamed = tasks.length <= NAMED_TASKS_MAX;
   return (
@@ -167,6 +167,10 @@ function NodeCard({ node, machine }: { node: NodeSummary; machine: MachineUsage 
       </div>
     </article>
   );
+}
+
+function hasFailedLately(task: TaskSummary): boolean {
+  return describeTaskState(task).tone === 'bad' && task.atMs > Date.now() - FAILURE_SHOWN_MS;
 }
 
 function Machine(machine: MachineUsage): VNode {

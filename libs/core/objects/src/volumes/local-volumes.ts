@@ -197,23 +197,21 @@ export function volumeRemedy(
   volume?: Pick<VolumeOptions, 'labels' | 'driverOptions'>,
 ): string {
   const path = hostPathOf(volume);
-  const activate = typeof node === 'object' ? activationRemedy(node.inactive) : undefined;
   if (path !== undefined) {
+    const first = typeof node === 'object' ? activationRemedy(node.inactive) : 'Bring the node back';
     return (
-      `${activate ?? 'Bring the node back'}, or copy ${path} to another one and run ` +
-      `"swarmctl volume adopt ${name} NODE". An empty folder will do if you then run "swarmctl volume restore ${name}".`
+      `${first}, or copy ${path} to another one and run "swarmctl volume adopt ${name} NODE". ` +
+      `An empty folder will do if you then run "swarmctl volume restore ${name}".`
     );
   }
-  const first =
-    node === 'removed'
-      ? `Join the machine again and adopt its copy ("swarmctl volume adopt ${name} NODE")`
-      : activate === undefined
-        ? 'Start the node'
-        : `${activate}, move the volume ("swarmctl volume move ${name} NODE")`;
-  return (
-    `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
-    `or start empty ("swarmctl volume release ${name}").`
-  );
+  const others =
+    `restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
+    `or start empty ("swarmctl volume release ${name}").`;
+  if (node === 'unreachable') return `Start the node, ${others}`;
+  if (node === 'removed') {
+    return `Join the machine again and adopt its copy ("swarmctl volume adopt ${name} NODE"), ${others}`;
+  }
+  return `${activationRemedy(node.inactive)}, move the volume ("swarmctl volume move ${name} NODE"), ${others}`;
 }
 
 /** What a user can do about a volume that its node's engine no longer has. */

@@ -214,9 +214,8 @@ export class LogSubscriptionStream {
       const text = `node ${this.nameOf(nodeId)}: ${warning.slice(0, WARNING_LENGTH_MAX)}`;
       const missingTaskId = batch.finishedTaskIds.find((id) => id === batch.missingContainers?.taskIds[index]);
       // A container goes with its task, as when an update pushes that out of the task history.
-      const isRemoved = (id: string): boolean =>
-        (this.dependencies.view.get('task', id)?.desiredState ?? 'remove') === 'remove';
-      const isExpected = missingTaskId !== undefined && isRemoved(missingTaskId);
+      const task = this.dependencies.view.get('task', missingTaskId ?? '');
+      const isExpected = missingTaskId !== undefined && (task === undefined || task.desiredState === 'remove');
       await this.dependencies.out.write({ lines: [], warning: isExpected ? '' : text, missingTaskId });
     }
     // Wake the loop only now, so that it cannot end the stream before a finished task's last lines are written.
