@@ -24,6 +24,9 @@ const MANAGER_NODE_OPTIONS =
  */
 const LEAN_MALLOC = { MALLOC_MMAP_THRESHOLD_: '1048576' };
 
+/** The exit code of a shell that does not find a command. */
+const EXIT_COMMAND_NOT_FOUND = 127;
+
 const PROGRAMS: Readonly<Record<string, Program>> = {
   swarmctl: { file: 'swarmctl/main.cjs', nodeOptions: [] },
   'skep-manager': { file: 'manager.js', nodeOptions: MANAGER_NODE_OPTIONS, environment: LEAN_MALLOC },
@@ -89,12 +92,13 @@ async function bundlePrograms(outdir: string): Promise<string[]> {
   return inputs.flat();
 }
 
+/** The accelerator is optional, so a machine without clang leaves it for the workers that use it to compile. */
 function addAccelerator(folder: string): void {
   cpSync(path.join(ROOT, 'services', 'worker', 'bpf'), folder, { recursive: true });
-  const compiled =
-    process.platform === 'linux' &&
-    spawnSync(path.join(folder, 'compile.sh'), [path.join(folder, 'accelerator.o')], { stdio: 'inherit' }).status === 0;
-  if (!compiled) process.stderr.write('The accelerator was not compiled. Workers that use it will need clang.\n');
+  if (process.platform !== 'linux') return;
+  const { status, stderr } = spawnSync(path.join(folder, 'compile.sh'), [path.join(folder, 'accelerator.o')]);
+  if (status === 0 || status === EXIT_COMMAND_NOT_FOUND) return;
+  process.stderr.write(`${stderr}The accelerator was not compiled. Workers that use it will need clang.\n`);
 }
 
 function startScript({ file, nodeOptions, environment = {} }: Program): string {
