@@ -175,7 +175,7 @@ describe('a manager that is not there', () => {
   it('does not keep version from working', async () => {
     const { code, out } = await swarmctl(['version', '--host', 'unix:///nowhere/manager.sock']);
     expect(code).toBe(0);
-    expect(out).toMatch(/^Client: {2}0\.4\.0\nManager: Cannot reach/);
+    expect(out).toMatch(/^Client: {2}0\.5\.0\nManager: Cannot reach/);
     expect((await swarmctl(['version'])).out).toContain('Manager: 9.9.9 (leader manager1');
     manager.isInCluster = false;
     expect((await swarmctl(['version'])).out).toContain('Manager: 9.9.9 (not in a cluster)');
@@ -283,7 +283,7 @@ describe('listings', () => {
   });
 
   it('prints its version, and nothing else', async () => {
-    expect(await swarmctl(['--version'])).toEqual({ code: 0, out: '0.4.0\n', err: '' });
+    expect(await swarmctl(['--version'])).toEqual({ code: 0, out: '0.5.0\n', err: '' });
   });
 });
 
