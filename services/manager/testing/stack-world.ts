@@ -4,7 +4,7 @@ import { deployStack, planStack } from '@skep/deploy';
 import { isTerminal, STACK_LABEL } from '@skep/objects';
 import { noteServiceList, withinDeploy } from '../src/api/docker/swarm/stack-deploys.ts';
 import { backupSchedules } from '../src/volumes/backups/backup-schedules.ts';
-import { policyOf } from '../src/volumes/backups/volume-policies.ts';
+import { policyOf } from '../src/volumes/backups/policies/volume-policies.ts';
 import { aCall } from './control-fixture.ts';
 import { aRevision } from './deploy-world.ts';
 import { ReleaseWorld } from './release-world.ts';

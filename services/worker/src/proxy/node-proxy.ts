@@ -10,7 +10,7 @@ export function createNodeProxy(options: NodeProxyOptions): NodeProxy {
   let loading: Promise<NodeProxy> | undefined;
   let driver: NodeProxy | undefined;
   const load = async (): Promise<NodeProxy> => {
-    const { HaproxyDriver } = await import('./haproxy-driver.ts');
+    const { HaproxyDriver } = await import('./haproxy/haproxy-driver.ts');
     driver = new HaproxyDriver(options);
     return driver;
   };

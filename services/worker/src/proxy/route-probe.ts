@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { timeoutSignal } from '@skep/ports';
 import type { CheckedRoute } from './checked-plan.ts';
-import { requestRules, section } from './render-common.ts';
-import { routeIdOf } from './render-maps.ts';
-import { probeRules } from './routing-rules.ts';
+import { requestRules, section } from './render/render-common.ts';
+import { routeIdOf } from './render/render-maps.ts';
+import { probeRules } from './render/routing-rules.ts';
 
 const PROBE_SOCKET = 'probe.sock';
 /** Longer than a route's default timeout, so that the 504 for a task that hangs is still seen. */

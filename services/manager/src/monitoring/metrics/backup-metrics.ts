@@ -1,7 +1,11 @@
 import { Gauge, type Registry } from '@skep/adapter-prometheus';
 import type { Clock } from '@skep/ports';
 import type { StoreView } from '@skep/store';
-import { type BackupHealth, stateBackupHealth, volumeBackupHealth } from '../../volumes/backups/backup-health.ts';
+import {
+  type BackupHealth,
+  stateBackupHealth,
+  volumeBackupHealth,
+} from '../../volumes/backups/policies/backup-health.ts';
 
 /** Gauges for each volume that has a policy or has been backed up, and for the cluster's state if it has a schedule. */
 export function registerBackupMetrics(registry: Registry, view: StoreView, clock: Clock): void {

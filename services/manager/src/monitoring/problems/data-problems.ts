@@ -18,8 +18,8 @@ import {
   stateBackupHealth,
   verificationHealth,
   volumeBackupHealth,
-} from '../../volumes/backups/backup-health.ts';
-import { orphanedPolicyOf, policyOf } from '../../volumes/backups/volume-policies.ts';
+} from '../../volumes/backups/policies/backup-health.ts';
+import { orphanedPolicyOf, policyOf } from '../../volumes/backups/policies/volume-policies.ts';
 import { certificateStatusOf } from '../../routes/certificate-status.ts';
 import { recordsOf } from '../../routes/dns/challenge-records.ts';
 import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';

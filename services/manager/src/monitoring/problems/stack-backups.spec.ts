@@ -4,7 +4,7 @@ import { updateOf } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../testing/stack-world.ts';
 import { computeLocalVolumes } from '../../api/operator/local-volumes/volume-listing.ts';
-import { volumeBackupHealth } from '../../volumes/backups/backup-health.ts';
+import { volumeBackupHealth } from '../../volumes/backups/policies/backup-health.ts';
 import { partOf, startOperation } from '../../volumes/local-volumes/operations/operation-records.ts';
 import { computeActivities } from './activities.ts';
 import { computeProblems } from './problems.ts';

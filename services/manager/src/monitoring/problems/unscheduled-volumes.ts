@@ -3,7 +3,7 @@ import type { VolumeBackupPolicy, VolumePin } from '@skep/contracts';
 import { isOnNodeDisk, pinningOf } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { policyOf } from '../../volumes/backups/volume-policies.ts';
+import { policyOf } from '../../volumes/backups/policies/volume-policies.ts';
 
 /** The caller's pinned volumes that a service writes to, and that have no backup schedule. They are not a problem. */
 export function countUnscheduledVolumes(view: StoreView, caller: Principal): number {

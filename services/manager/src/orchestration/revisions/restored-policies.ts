@@ -10,7 +10,7 @@ import {
   withLatestPolicies,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { orphanedPolicyOf, whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
+import { orphanedPolicyOf, whyForeignPolicy } from '../../volumes/backups/policies/volume-policies.ts';
 import { contentOf, type RecordedService, servicesOfStack } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 

@@ -5,7 +5,7 @@ import { aCall } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { ReleaseWorld } from '../../../testing/release-world.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
-import { migrationWarnings } from '../../volumes/backups/migration-warnings.ts';
+import { migrationWarnings } from '../../volumes/backups/staging/migration-warnings.ts';
 import { RevisionController } from './revision-controller.ts';
 
 class Shop extends ReleaseWorld {

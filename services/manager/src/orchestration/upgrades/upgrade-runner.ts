@@ -20,7 +20,7 @@ import { joinChanges, proposeUntilApplied } from '../../state/reconcile/propose-
 import { contentOf, nameOf } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { writeUpgrades } from '../../state/stack-upgrades.ts';
-import { savedPinsOf } from '../../volumes/backups/stack-volumes.ts';
+import { savedPinsOf } from '../../volumes/backups/policies/stack-volumes.ts';
 import {
   groupIdOf,
   joinParts,

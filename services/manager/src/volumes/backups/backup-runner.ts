@@ -15,15 +15,15 @@ import { holdsUsersSinceMs } from '../local-volumes/operations/phases.ts';
 import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
 import { UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
-import { isStopping } from './backup-sets.ts';
-import { unpauseUsers, whilePaused } from './paused-containers.ts';
-import type { RepositoryTurns } from './repository-turns.ts';
+import { isStopping } from './policies/backup-sets.ts';
+import { unpauseUsers, whilePaused } from './saving/paused-containers.ts';
+import type { RepositoryTurns } from './restic/repository-turns.ts';
 import { mustShareRepository, openRepository } from './restic/opening.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import { ResticFailure } from './restic/restic.ts';
 import { tidyRepository } from './restic/tidying.ts';
-import { policyOf } from './volume-policies.ts';
-import { VolumeSaver, type WholeBackup } from './volume-saver.ts';
+import { policyOf } from './policies/volume-policies.ts';
+import { VolumeSaver, type WholeBackup } from './saving/volume-saver.ts';
 
 /** A smaller difference does not matter for the age of a backup. */
 const CLOCK_SKEW_MS_MIN = 5 * 60_000;

@@ -23,11 +23,11 @@ import {
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { kindOf } from '../local-volumes/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
-import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
-import { type BackupPart, backupPartsOf, savedPinsOf, withBackup } from './stack-volumes.ts';
-import { withStoredPolicy } from './stored-policies.ts';
-import { withVerification } from './verification-status.ts';
-import { isPolicySuspended, volumesWithPolicies } from './volume-policies.ts';
+import { backupSetOf, methodOfSet, verifiedSetOf } from './policies/backup-sets.ts';
+import { type BackupPart, backupPartsOf, savedPinsOf, withBackup } from './policies/stack-volumes.ts';
+import { withStoredPolicy } from './policies/stored-policies.ts';
+import { withVerification } from './verdicts/verification-status.ts';
+import { isPolicySuspended, volumesWithPolicies } from './policies/volume-policies.ts';
 
 const ALL = ['schedules'];
 /** Limits how late a backup is after the clock has been set. */

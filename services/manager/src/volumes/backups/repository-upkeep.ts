@@ -17,8 +17,8 @@ import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propo
 import { Interruption } from '../local-volumes/operation-errors.ts';
 import { ArtifactSaver } from './artifacts/artifact-saver.ts';
 import type { UsedArtifact } from './artifacts/used-artifacts.ts';
-import { type BackupWriters, type ClusterBackupContext, saveArtifacts, saveState } from './cluster-backup.ts';
-import type { RepositoryTurns } from './repository-turns.ts';
+import { type BackupWriters, type ClusterBackupContext, saveArtifacts, saveState } from './saving/cluster-backup.ts';
+import type { RepositoryTurns } from './restic/repository-turns.ts';
 import { onAnyNode, onAnyNodePatiently, ResticUnavailable } from './restic/any-node.ts';
 import { openRepository } from './restic/opening.ts';
 import { readPassword, repositoryOf } from './restic/repository.ts';

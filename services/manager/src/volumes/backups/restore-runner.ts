@@ -13,13 +13,13 @@ import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/op
 import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitAllStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
-import { checkBeforeSwap } from './data-checks.ts';
-import { migrationWarnings } from './migration-warnings.ts';
-import type { RepositoryTurns } from './repository-turns.ts';
-import { restoredLabels } from './restored-labels.ts';
-import { removeScratch } from './scratch-service.ts';
-import { fillStaging, type StagedSnapshots } from './staged-data.ts';
-import { hasStagingChanged } from './staged-files.ts';
+import { checkBeforeSwap } from './staging/data-checks.ts';
+import { migrationWarnings } from './staging/migration-warnings.ts';
+import type { RepositoryTurns } from './restic/repository-turns.ts';
+import { restoredLabels } from './staging/restored-labels.ts';
+import { removeScratch } from './staging/scratch-service.ts';
+import { fillStaging, type StagedSnapshots } from './staging/staged-data.ts';
+import { hasStagingChanged } from './staging/staged-files.ts';
 
 /** The parts of a stack's restore that are staged at the same time. Each may run a copy of its service. */
 const PARALLEL_PARTS_MAX = 4;

@@ -25,7 +25,7 @@ import { writePins } from '../local-volumes/operations/operation-records.ts';
 import { isCancellable } from '../local-volumes/operations/phases.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
-import { RepositoryTurns } from './repository-turns.ts';
+import { RepositoryTurns } from './restic/repository-turns.ts';
 import { Restic, ResticFailure } from './restic/restic.ts';
 import { restoreRunner } from './restore-runner.ts';
 import { verificationRunner } from './verification-runner.ts';

@@ -11,7 +11,7 @@ import { planUndo } from '../../api/operator/backups/undo-plan.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
-import { RepositoryTurns } from './repository-turns.ts';
+import { RepositoryTurns } from './restic/repository-turns.ts';
 import { Restic } from './restic/restic.ts';
 import { restoreRunner } from './restore-runner.ts';
 

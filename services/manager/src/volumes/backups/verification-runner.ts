@@ -7,10 +7,10 @@ import type { OperationRunner } from '../local-volumes/operations/operation-grou
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
-import { type Proof, recordProof, recordRejection } from './backup-verdicts.ts';
-import { type Checks, checksOf, runChecks, verifiedServiceOf } from './data-checks.ts';
+import { type Proof, recordProof, recordRejection } from './verdicts/backup-verdicts.ts';
+import { type Checks, checksOf, runChecks, verifiedServiceOf } from './staging/data-checks.ts';
 import { commandsOf } from './recipes/policy-commands.ts';
-import type { RepositoryTurns } from './repository-turns.ts';
+import type { RepositoryTurns } from './restic/repository-turns.ts';
 import { ResticFailure } from './restic/restic.ts';
 import {
   mustKeepRunning,
@@ -19,10 +19,10 @@ import {
   startScratchService,
   stopScratchService,
   UnhealthyCopy,
-} from './scratch-service.ts';
-import { fillStaging } from './staged-data.ts';
-import { withVerdict, withVerificationResult } from './verification-status.ts';
-import { orphanedPolicyOf, policyOf } from './volume-policies.ts';
+} from './staging/scratch-service.ts';
+import { fillStaging } from './staging/staged-data.ts';
+import { withVerdict, withVerificationResult } from './verdicts/verification-status.ts';
+import { orphanedPolicyOf, policyOf } from './policies/volume-policies.ts';
 
 const NO_PROOF: Proof = { passedHealthCheck: false, passedCheckCommand: false };
 const FILES_ONLY = ', and its files are intact. To try a service on them, add a check to x-backup.';

@@ -2,7 +2,7 @@ import { messageOf } from '@skep/base';
 import type { OptionalPrograms } from '@skep/contracts';
 import { CommandError, type CommandRunner } from '@skep/ports';
 import type { BoundedChecks } from '../../network/doctor/bounded-checks.ts';
-import { findHaproxyProblem } from '../../proxy/haproxy-version.ts';
+import { findHaproxyProblem } from '../../proxy/haproxy/haproxy-version.ts';
 
 const TIMEOUT_MS = 10_000;
 /** In a worker's container, a script runs the machine's program, and exits with this if there is none. */

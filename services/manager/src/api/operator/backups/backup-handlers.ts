@@ -5,8 +5,8 @@ import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/obje
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { resolveNode } from '../../../state/references.ts';
-import { withVerdict } from '../../../volumes/backups/verification-status.ts';
-import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
+import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
+import { volumesWithPolicies } from '../../../volumes/backups/policies/volume-policies.ts';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

@@ -4,10 +4,10 @@ import type { BackUpVolumeRequest, BackUpVolumeResponse, StackOperation, VolumeP
 import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import { backupObstacleOf } from '../../../volumes/backups/backup-schedules.ts';
-import { backupSetOf, methodOfSet } from '../../../volumes/backups/backup-sets.ts';
+import { backupSetOf, methodOfSet } from '../../../volumes/backups/policies/backup-sets.ts';
 import { commandsOf } from '../../../volumes/backups/recipes/policy-commands.ts';
-import { type BackupPart, withBackup } from '../../../volumes/backups/stack-volumes.ts';
-import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { type BackupPart, withBackup } from '../../../volumes/backups/policies/stack-volumes.ts';
+import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
 import { firstBusyRefusal, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { RestoredRelease } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';

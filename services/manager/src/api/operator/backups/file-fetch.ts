@@ -8,7 +8,7 @@ import { outputOf, type Reader } from '../../../volumes/backups/restic/streamed-
 import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { Restic } from '../../../volumes/backups/restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from '../../../volumes/backups/restic/snapshot-writer.ts';
-import { withVerdict } from '../../../volumes/backups/verification-status.ts';
+import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { Interruption, OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny } from '../base/errors.ts';

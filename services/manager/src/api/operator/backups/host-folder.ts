@@ -1,7 +1,7 @@
 import { type Principal, roleDenial } from '@skep/access';
 import { hostnameIn, pathWithin, repositoryDirectoryOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { hostPathOfVolume } from '../../../volumes/backups/stack-volumes.ts';
+import { hostPathOfVolume } from '../../../volumes/backups/policies/stack-volumes.ts';
 import type { HostFolder } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny, requireUpgraded } from '../base/errors.ts';
 

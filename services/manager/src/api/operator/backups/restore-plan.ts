@@ -22,11 +22,11 @@ import { runsInBackup } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { backupSetOf, companionsOf, dumpCompanionsOf, isPlain } from '../../../volumes/backups/backup-sets.ts';
-import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
-import { withVerdict } from '../../../volumes/backups/verification-status.ts';
+import { backupSetOf, companionsOf, dumpCompanionsOf, isPlain } from '../../../volumes/backups/policies/backup-sets.ts';
+import { restoredLabels } from '../../../volumes/backups/staging/restored-labels.ts';
+import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { commandsOf } from '../../../volumes/backups/recipes/policy-commands.ts';
-import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
 import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
 import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { busyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
@@ -35,7 +35,7 @@ import { deny } from '../base/errors.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts, StartPlan } from './backup-plan.ts';
 import { planHostFolder } from './host-folder.ts';
-import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
+import { migrationWarnings } from '../../../volumes/backups/staging/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
 /** The Docker Engine's rule. */

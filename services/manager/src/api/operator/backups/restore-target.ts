@@ -3,7 +3,7 @@ import { hasDriverSettings, hostnameOf, isTerminal } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { hostPathOfVolume } from '../../../volumes/backups/stack-volumes.ts';
+import { hostPathOfVolume } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { fellowMembersOf } from '../../../volumes/local-volumes/moves/members.ts';
 import { standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { busyRefusal, destinationOf } from '../../../volumes/local-volumes/operations/operation-records.ts';

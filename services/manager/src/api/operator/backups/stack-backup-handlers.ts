@@ -15,8 +15,8 @@ import { withServicesOf } from '../../../orchestration/revisions/stack-releases.
 import { checkRestoredImages } from '../../../orchestration/revisions/successor-images.ts';
 import { servicesOfStack } from '../../../state/revision-content.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
-import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/stack-volumes.ts';
-import { withVerdict } from '../../../volumes/backups/verification-status.ts';
+import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/policies/stack-volumes.ts';
+import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, requireUpgraded } from '../base/errors.ts';

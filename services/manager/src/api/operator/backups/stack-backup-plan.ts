@@ -19,7 +19,7 @@ import {
   undeclaredHostPathOf,
   volumesOfStack,
   withBackup,
-} from '../../../volumes/backups/stack-volumes.ts';
+} from '../../../volumes/backups/policies/stack-volumes.ts';
 import { joinParts, partsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { checkBackup, type OperationFacts, type StartPlan } from './backup-plan.ts';

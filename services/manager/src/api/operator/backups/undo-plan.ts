@@ -11,7 +11,7 @@ import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether, shortSnapshotId
 import { lastRunsOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
-import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
+import { restoredLabels } from '../../../volumes/backups/staging/restored-labels.ts';
 import { isAway, standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
@@ -19,7 +19,7 @@ import { temporaryNameOf } from '../../../volumes/local-volumes/operations/stagi
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts, StartPlan } from './backup-plan.ts';
 import { planHostFolder } from './host-folder.ts';
-import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
+import { migrationWarnings } from '../../../volumes/backups/staging/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */

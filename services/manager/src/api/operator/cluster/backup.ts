@@ -1,6 +1,6 @@
 import type { ControlMethods } from '@skep/contracts';
 import type { RpcHandlers } from '@skep/ports';
-import { stateMessages } from '../../../volumes/backups/state-messages.ts';
+import { stateMessages } from '../../../volumes/backups/saving/state-messages.ts';
 import { mustHaveCluster } from './cluster.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';

@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers';
 import { DockerError } from '@skep/docker-api';
 import { type Clock, timeoutSignal } from '@skep/ports';
 import { ensureHelperImage } from '@skep/helper-containers';
-import { execInContainer } from '../../../volumes/backups/task-exec.ts';
+import { execInContainer } from '../../../volumes/backups/commands/task-exec.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 
 const READ_DEADLINE_MS = 90_000;

@@ -28,7 +28,7 @@ import {
 } from '@skep/objects';
 import { divergedNodesOf, findNewerCopy, lostCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
 import { operationOfTemporary } from '../../../volumes/local-volumes/operations/staging.ts';
 import { volumeKeyOf } from '../../../volumes/local-volumes/volume-keys.ts';
 

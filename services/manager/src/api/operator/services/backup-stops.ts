@@ -11,9 +11,9 @@ import {
 } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { companionsOf, isStopping } from '../../../volumes/backups/backup-sets.ts';
-import { volumesOfStack } from '../../../volumes/backups/stack-volumes.ts';
-import { policyOf, volumeNamesOf } from '../../../volumes/backups/volume-policies.ts';
+import { companionsOf, isStopping } from '../../../volumes/backups/policies/backup-sets.ts';
+import { volumesOfStack } from '../../../volumes/backups/policies/stack-volumes.ts';
+import { policyOf, volumeNamesOf } from '../../../volumes/backups/policies/volume-policies.ts';
 
 /** Volumes whose users a scheduled backup stops or pauses together. */
 interface Interruption {

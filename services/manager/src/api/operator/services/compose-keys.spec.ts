@@ -2,7 +2,7 @@ import { withIsolation } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { membersOf } from '@skep/orchestration';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
-import { verifiedServiceOf } from '../../../volumes/backups/data-checks.ts';
+import { verifiedServiceOf } from '../../../volumes/backups/staging/data-checks.ts';
 
 function aWorld() {
   const world = new StackWorld();

@@ -2,7 +2,7 @@ import type { Service } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
-import { computeEndedPolicies } from '../../../volumes/backups/stored-policies.ts';
+import { computeEndedPolicies } from '../../../volumes/backups/policies/stored-policies.ts';
 import type { StackFile } from './volume-writers.ts';
 
 /** Empty unless a deploy or its plan writes the service. The Docker CLI, which drops "x-backup", begins no deploy. */

@@ -2,13 +2,13 @@
 import type { Service, VolumeBackupPolicy } from '@skep/contracts';
 import { policyAmong, RETENTION_PERIODS, stackOfSpec, stackPolicyOf, verifyScheduleOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { sourceOf } from '../../../volumes/backups/stored-policies.ts';
+import { sourceOf } from '../../../volumes/backups/policies/stored-policies.ts';
 import {
   orphanedPolicyOf,
   policyOf,
   volumeNamesOf,
   whyForeignPolicy,
-} from '../../../volumes/backups/volume-policies.ts';
+} from '../../../volumes/backups/policies/volume-policies.ts';
 
 /** About the policies that a service declares before the change. `resulting` are all services after it. */
 export function policyWarnings(

@@ -2,7 +2,7 @@
 import { updateOf } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
-import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
 
 const daily = { backup: { schedule: '@daily' } };
 const both = { db: server(), web: server('web', 'other:/other') };

@@ -6,7 +6,7 @@ import { planStack } from '@skep/deploy';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
-import { policyOf, volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
+import { policyOf, volumesWithPolicies } from '../../../volumes/backups/policies/volume-policies.ts';
 
 const SHARES = { deploy: { labels: { 'com.skep.share-volumes': 'true' } } };
 const scheduled = (schedule, more = {}) => ({ data: { 'x-backup': { schedule, ...more } } });

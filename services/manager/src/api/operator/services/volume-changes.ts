@@ -17,7 +17,7 @@ import {
 import { RpcError } from '@skep/ports';
 import { hasCopyOnEachNode, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
+import { whyForeignPolicy } from '../../../volumes/backups/policies/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
 import { refuseSecondServer, type StackFile } from './volume-writers.ts';
 import { sharingWarnings } from './sharing-decisions.ts';

@@ -24,7 +24,7 @@ import {
 import { SCHEDULE_USER } from '../../../orchestration/upgrades/upgrade-schedules.ts';
 import { stayingServices } from '../../../state/revision-content.ts';
 import { runningUpgradeOf, writeUpgrades } from '../../../state/stack-upgrades.ts';
-import { savedPinsOf } from '../../../volumes/backups/stack-volumes.ts';
+import { savedPinsOf } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { isRestorable } from '../backups/restore-target.ts';
 import { previewStackBackup } from '../backups/stack-backup-plan.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';

@@ -1,6 +1,6 @@
 import type { VolumeDataContext } from '../../local-volumes/volume-data-context.ts';
 import { VolumeNode } from '../../local-volumes/volume-node.ts';
-import type { RepositoryTurns } from '../repository-turns.ts';
+import type { RepositoryTurns } from './repository-turns.ts';
 import { type Restic, ResticFailure } from './restic.ts';
 import { parseLocks, type RepositoryLock } from './restic-output.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '@skep/objects';
 import { ALL_XATTRS, READ_CAPABILITIES } from '@skep/helper-containers';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
-import { writeChunk } from '../trailed-command.ts';
+import { writeChunk } from '../commands/trailed-command.ts';
 import { type LockContext, withLockWait } from './repository-locks.ts';
 import { type Restic, type ResticCall, ResticFailure } from './restic.ts';
 import { type BackupSummary, parseSummary } from './restic-output.ts';

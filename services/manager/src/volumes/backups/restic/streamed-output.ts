@@ -1,4 +1,4 @@
-import { TrailedCommand } from '../trailed-command.ts';
+import { TrailedCommand } from '../commands/trailed-command.ts';
 import type { Restic } from './restic.ts';
 
 export type Reader = Pick<Restic, 'start' | 'failure'>;

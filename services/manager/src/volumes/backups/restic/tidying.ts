@@ -19,8 +19,8 @@ import type { VolumePin } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import { revisionsOf, unsettledDeploys } from '../../../state/stack-revisions.ts';
 import { usedArtifacts } from '../artifacts/used-artifacts.ts';
-import { stackPolicies } from '../stack-volumes.ts';
-import { volumesWithPolicies } from '../volume-policies.ts';
+import { stackPolicies } from '../policies/stack-volumes.ts';
+import { volumesWithPolicies } from '../policies/volume-policies.ts';
 import { type LockContext, unlessLocked } from './repository-locks.ts';
 import type { Restic } from './restic.ts';
 
