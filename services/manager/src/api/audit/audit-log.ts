@@ -7,7 +7,7 @@ import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import type { PendingRecord } from '../operator/base/store-access.ts';
 import { callerNameOf, sourceOf } from '../operator/identity.ts';
 
-/** Records that wait for a leader. More are only in this manager's log. */
+/** The most records that are queued for the leader. Further ones go only to this manager's process log. */
 const QUEUED_RECORDS_MAX = 1_000;
 const RETRY_PAUSE_MS = 1_000;
 const REPEATED_DENIAL_PERIOD_MS = 10 * 60_000;
@@ -150,7 +150,7 @@ export class AuditLog {
   }
 }
 
-/** 0 for an empty ID. */
+/** The time that a record's ID starts with. 0 for an empty ID. */
 export function timeOfRecordId(id: string): number {
   return Number.parseInt(id.slice(0, ID_TIME_LENGTH), 36) || 0;
 }

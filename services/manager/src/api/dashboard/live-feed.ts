@@ -104,7 +104,7 @@ async function sendListing({ api: { Control }, context, send }: LiveCall): Promi
       const page = await read({ pageSize: 0, pageToken, stale: true });
       await send(frameOf(page));
       pageToken = page.nextPageToken;
-      // Raft's heartbeats share this event loop.
+      // Yield between pages, because Raft's heartbeats share this event loop.
       await nextTurn();
     } while (pageToken !== '');
   };

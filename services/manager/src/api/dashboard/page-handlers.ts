@@ -20,7 +20,7 @@ type AnyPageHandler = (request: unknown, call: PageCall) => Promise<void>;
 const OWN_HANDLERS: { readonly [M in Exclude<keyof OwnCalls, 'logOut'>]: PageHandler<M> } = {
   live,
   terminal,
-  // Most pages never deploy.
+  // Imported on first use, because most pages never deploy.
   planStack: async (...call) => (await import('./stack-files.ts')).plan(...call),
   deployStack: async (...call) => (await import('./stack-files.ts')).deploy(...call),
 

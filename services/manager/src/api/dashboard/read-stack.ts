@@ -50,7 +50,7 @@ function readStack(
   for (const line of [...read.notes, ...read.warnings]) warnings.push(line);
   const order = orderByDependencies(read.services);
   if (!('ordered' in order)) throw invalid([`depends_on: circular dependency (${order.circle.join(' needs ')}).`]);
-  // Checked one by one, because any number of secrets may name the same attachment.
+  // The size is checked after each part, because any number of secrets may name the same attachment.
   let expandedBytes = 0;
   const measured = <T>(part: T): T => {
     expandedBytes += JSON.stringify(part).length;

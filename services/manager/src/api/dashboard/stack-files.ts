@@ -59,7 +59,7 @@ async function planFor(call: StackCall, control: Control, stack: StackRequest): 
   return { plan: inFileKeys(found), planDigest: digestOf(found) };
 }
 
-/** Covers what a deploy does to services. Where their tasks go may change in the meantime. */
+/** A hash of what a deploy does to services. It leaves out task placement, which may change in the meantime. */
 function digestOf({ services }: PlanChangesResponse): string {
   const changes = services.flatMap(({ name, deed, fields }) => (deed === 'affect' ? [] : { name, deed, fields }));
   return hash('sha256', JSON.stringify(changes));
@@ -85,7 +85,7 @@ async function withStack(
   { readers, isPlan }: { readonly readers: Readers; readonly isPlan: boolean },
   use: (control: Control, stack: StackRequest, warnings: string[], source: Source) => Promise<Partial<StackOutcome>>,
 ): Promise<void> {
-  // An empty plan is refused, and audited, for a role that may not deploy.
+  // A viewer may not deploy. Asking for an empty plan makes the API refuse the call and audit the denial.
   const caller = await call.api.Users.getCaller({}, call.context);
   if (caller.role === 'viewer') await call.api.Control.planChanges({ changes: [] }, call.context);
   checkRequest(request);

@@ -10,11 +10,11 @@ import { type Clock, RpcError } from '@skep/ports';
 /** Stands for the directory of a file that was pasted. */
 export const DIRECTORY = '/pasted-stack-file';
 
-/** Beside this file in the source and in dist, and beside the manager's bundle in a release. */
+/** The thread's script: beside this file in the source and in dist, and beside the manager's bundle in a release. */
 const THREAD_FILE = path.join(import.meta.dirname, `stack-reader${path.extname(import.meta.filename)}`);
 const HEAP_MIB_MAX = 512;
 const DEADLINE_MS = 30_000;
-/** Running and waiting together, so that one user cannot make the others wait for long. */
+/** Limits a user's running and waiting reads together, so that one user cannot make the others wait for long. */
 const READS_PER_USER_MAX = 2;
 
 /** `stack` is absent if there are problems. */

@@ -111,7 +111,7 @@ const CHANGE = { ...CREATE, scope: namedObject } as const;
 const CHANGE_STACK = { ...CREATE, object: 'revision', scope: namedStack } as const;
 /** What the engines have is not in the store, so these handlers apply the caller's rights themselves. */
 const CHANGE_VOLUME = { ...CREATE, object: 'pin', scope: inHandler } as const;
-/** A registry that does not answer takes 10 s for each tag. */
+/** For methods that ask registries. The deadline is long because a silent registry takes 10 s for each tag. */
 const ASK_REGISTRIES = { quota: 'node-requests', forwardDeadlineMs: 10 * 60_000 } as const;
 
 /** One row per method. A method of the contract without a complete row does not compile. */

@@ -61,7 +61,7 @@ async function findDenial(
     const reads = stack === '' || (sentFilesId ?? transfer.sentImageId) !== undefined;
     return reads ? roleDenial(principal, 'admin', "Reading a node's sent files") : stackDenial(principal, stack);
   }
-  // Like loading an archive without names. Naming the image is checked by itself.
+  // Sending an image to a node is like loading an archive without names. Naming it is authorised separately.
   if (transfer !== undefined && transfer.sentImageId === undefined) return undefined;
   // A name could mean another container by the time that the worker looks it up.
   if (id === undefined || !/^[0-9a-f]{64}$/.test(id)) {

@@ -1,7 +1,7 @@
 import { describeRoot } from '@skep/adapter-x509/describe-root';
 import type { IssuerOf } from '@skep/docker-api';
 
-/** A list of nodes names at most two roots, thousands of times. */
+/** The size of the cache. A list of nodes names at most two root certificates, thousands of times. */
 const KNOWN_MAX = 4;
 const known = new Map<string, ReturnType<IssuerOf>>();
 

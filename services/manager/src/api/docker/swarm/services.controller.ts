@@ -140,7 +140,7 @@ export class ServicesController {
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
-    // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
+    // Clear a finished update's status: the CLI would take it for this update's outcome, and stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.
     const retry = STACK_LABEL in spec.annotations.labels ? ({ retry: 'if-unchanged' } as const) : {};

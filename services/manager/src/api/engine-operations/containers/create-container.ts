@@ -127,7 +127,7 @@ async function place(
     return await attempt();
   } catch (error) {
     if (!(error instanceof RpcError) || error.code !== 'failed-precondition' || spec.volumes.length === 0) throw error;
-    // A volume was given a node before anything was known about its containers. It can move until it is used.
+    // An unused volume got its node before its containers were known. Retry, allowing such volumes to move.
     const { volumes } = await listRecords(call, { fresh: true });
     const unused = volumes.filter(({ id, unused }) => unused && spec.volumes.includes(id)).map(({ id }) => id);
     return attempt(await findings.emptyVolumes(unused, call.signal));
@@ -142,8 +142,8 @@ async function exposedPorts({ cluster, signal }: OperationCall, { id, copies }: 
 }
 
 /**
- * Creates the volumes that have moved to this engine with their labels, and removes their empty originals. Yields each
- * name between the two steps, from when on its move must not be undone.
+ * Creates the volumes that have moved to this engine, with their labels, and removes their empty originals. Yields each
+ * name between the two steps. From then on, that volume's move must not be undone.
  */
 async function* bringVolumes(
   { signal }: OperationCall,

@@ -1,5 +1,5 @@
-// Makes a name that one engine has set or removed hold for the cluster. Each record is written even if the client has
-// gone, because the engine's part cannot be undone.
+// Records for the whole cluster the image names that one engine has set or removed. Each record is written even if the
+// client has gone, because the engine's part cannot be undone.
 import type { BuildOrigin, ImageNameScope } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { claimantsOf, describeClaim, hasWorker, isUntrustedName, listedImageName } from '@skep/objects';
@@ -62,7 +62,7 @@ export async function claimNames(call: OperationCall, references: readonly strin
     for (;;) {
       await call.process.clock.sleep(CLAIM_MS / 4, call.signal);
       if (call.signal.aborted) return;
-      // The next attempt still comes in time.
+      // A failure is ignored: the next renewal still comes before the claim expires.
       await claim().catch(() => undefined);
     }
   };
@@ -97,7 +97,7 @@ function stacksOf({ stack, principal }: OperationCall): readonly string[] {
   return stack === undefined ? principal.stacks : [stack];
 }
 
-/** After the name was removed from every node that answered in the scan. */
+/** Records that a name was removed from every node that answered the scan, and which nodes may still have it. */
 export async function forgetName(call: OperationCall, name: string, { silent }: ImageScan): Promise<void> {
   const { Images } = call.cluster.api;
   const staleNodeIds = silent.filter(({ node }) => hasWorker(node)).map(({ node }) => node.id);

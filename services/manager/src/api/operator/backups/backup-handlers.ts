@@ -152,7 +152,7 @@ function settingsWarnings(
   ];
 }
 
-/** The backups that have failed since the last one succeeded. Dates decide only once that has left the history. */
+/** The backups that have failed since the last success. Dates decide only if that success has left the history. */
 export function failuresSinceBackup(pin: VolumePin | undefined): readonly VolumeOperation[] {
   const backups = (pin?.history?.items ?? []).filter((one) => kindOf(one) === 'backup' && one.state !== 'cancelled');
   const count = backups.findIndex(({ state }) => state === 'succeeded');

@@ -19,7 +19,7 @@ import { nodeFilesDenial } from './backup-plan.ts';
 import { enginesFor, type RepositoryQueries } from './repository-queries.ts';
 import { resolveSnapshot } from './restore-plan.ts';
 
-/** Each runs a container for as long as its client reads. Admins are not held to this. */
+/** Limits concurrent fetches, because each runs a container for as long as its client reads. Admins are exempt. */
 const FETCHES_MAX = 4;
 const PATH_LENGTH_MAX = 4_096;
 const LISTING_LINE_LENGTH_MAX = 1024 * 1024;

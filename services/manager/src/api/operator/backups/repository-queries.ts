@@ -12,12 +12,12 @@ import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 
-/** Each runs a container, and viewers can ask for them. The others wait until their calls' deadlines. */
+/** Each query runs a container, and viewers can start them. Further queries wait until their calls' deadlines. */
 const PARALLEL_QUERIES_MAX = 2;
 
 interface RepositoryCheck {
   readonly warnings: readonly string[];
-  /** It is known to have no backup of this cluster. */
+  /** Whether the repository is known to have no backup of this cluster. */
   readonly isEmpty: boolean;
   /** This cluster's backups of volumes. Unset if no node could look. */
   readonly snapshots?: readonly VolumeSnapshot[];

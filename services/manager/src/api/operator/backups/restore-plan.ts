@@ -250,7 +250,7 @@ function loaderWarnings(service: Service, restored: readonly string[]): readonly
     );
 }
 
-/** It only carries the operation. If the restore fails, it binds nobody. */
+/** A pin that exists only to store the operation. If the restore fails, it ties no service to the node. */
 function provisionalPin(id: string, nodeId: string, stack: string | undefined): VolumePin {
   const meta = EMPTY_META;
   return { id, meta, nodeId, unused: true, ...(stack !== undefined && { stack }) };

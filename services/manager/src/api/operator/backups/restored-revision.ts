@@ -11,7 +11,7 @@ interface RevisionMark {
   readonly revisionDigest: string;
 }
 
-/** The revision that was marked, or else a rollback that has recorded the same. */
+/** The revision that `mark` names, or else one with the same content, such as a rollback to it. */
 export function findMarkedRevision(
   view: StoreView,
   stack: string,
@@ -79,7 +79,7 @@ function refuseEarlierDamage(revisions: readonly StackRevision[], { stack, numbe
   );
 }
 
-/** For a backup whose revision may not fit its data. */
+/** Warns if the backup was taken after a rollback that left the data as the rolled-back deploy had changed it. */
 export function damageWarnings(view: StoreView, backup: StackBackup): readonly string[] {
   const running = findRevisionOf(view, backup);
   if (running?.cause !== 'rollback') return [];
@@ -89,7 +89,7 @@ export function damageWarnings(view: StoreView, backup: StackBackup): readonly s
   return [`This backup has whatever revision ${first.number} did to the data, which was not rolled back.${older}`];
 }
 
-/** A restore runs no migration, not even one that has failed. Without `target`, the running revision stays. */
+/** Warns of migrations that the restore skips, even failed ones. Without `target`, the running revision stays. */
 export function unprovenRunWarnings(
   view: StoreView,
   stack: string,

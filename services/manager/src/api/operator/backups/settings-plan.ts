@@ -144,7 +144,10 @@ export function planSettings(
   return { kind: 'change', change: joinChanges([update, ...noteFound(view, after, found)]), result: () => undefined };
 }
 
-/** A repository that was used before has some of the backups. Until they have been seen there, none counts. */
+/**
+ * Updates the pins with the backups `found` in the repository. A repository that was used before has some of the
+ * backups, but none counts until it has been seen there.
+ */
 function noteFound(
   view: StoreView,
   after: BackupSettings | undefined,

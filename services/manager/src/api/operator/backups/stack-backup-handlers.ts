@@ -57,7 +57,7 @@ export function stackBackupHandlers(
     id: random.objectId(),
     nowMs: clock.wallTimeMs(),
   });
-  /** Without a name, those of all of the caller's stacks. */
+  /** Lists a stack's backups, or with an empty name those of all of the caller's stacks. */
   const list = async (view: StoreView, stack: string, context: CallContext): Promise<readonly StackBackup[]> => {
     if (stack !== '') deny(stackDenial(guard.principalOf(context), stack));
     const { snapshots } = await queries.list('', enginesFor(pool, savedPinsOf(view, stack)[0]), context.signal);
@@ -166,7 +166,7 @@ function checkRestoreRequest(view: StoreView, request: RestoreStackRequest): voi
   throw new RpcError('failed-precondition', `Stack "${stack}" has no services. Deploy it, and then restore its data.`);
 }
 
-/** The revision that ran on the backup's data, or on that which an undo returns to. */
+/** The revision that ran on the backup's data. Without a backup, the one that ran on the data an undo returns to. */
 function targetOf(view: StoreView, stack: string, backup: StackBackup | undefined): StackRevision {
   const target = backup
     ? findRevisionOf(view, backup)
@@ -196,7 +196,7 @@ function refuseDoubtfulDefault(view: StoreView, stack: string, backup: StackBack
   if (problem) throw new RpcError('failed-precondition', `${problem}${remedy}`);
 }
 
-/** Each volume has recorded the same failures. */
+/** The stack's failed backups since its last success. All its volumes record the same ones, so the first is read. */
 function failuresOf(view: StoreView, stack: string): readonly VolumeOperation[] {
   const [pin] = savedPinsOf(view, stack);
   return failuresSinceBackup(pin).flatMap((part) => (part.stack ? joinParts(partsOf(view, part)) : []));

@@ -84,7 +84,7 @@ function deployNumberOf(view: StoreView, stack: string, token: string): number {
   throw new RpcError('aborted', `The deploy has lost its lease. See "swarmctl stack history ${stack}".`);
 }
 
-/** For the volumes that the stack has written to, and that its backup lacks. */
+/** Warns of each volume that the stack writes to and that its backup lacks. */
 function unsavedWarnings(view: StoreView, stack: string, saved: ReadonlySet<string>): readonly string[] {
   return volumesOfStack(view, stack).flatMap((name) => {
     const writer = servicesMounting(view, name).find(

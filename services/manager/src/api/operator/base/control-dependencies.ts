@@ -13,7 +13,7 @@ interface RaftControl {
   removeMember(raftId: string, options: { readonly deadlineMs: number }): Promise<void>;
   /** Hands leadership to another voter; nothing happens when there is none to take it. */
   giveUpLeadership(): Promise<void>;
-  /** Everything applied here, of one index. */
+  /** Captures the state that this manager has applied, consistent as of one log index. */
   captureState(): { readonly meta: SnapshotMeta; readonly state: CapturedState };
 }
 
@@ -41,7 +41,7 @@ export interface ControlDependencies {
   ) => Promise<NodeAnswer>;
   /** Adds what the leader's traffic figures say about a verdict. */
   readonly withAnswersWarnings?: (states: readonly ServiceState[]) => readonly ServiceState[];
-  /** These exist while this manager leads. */
+  /** This and the next return undefined unless this manager leads. */
   readonly timeline?: () => Timeline | undefined;
   readonly routeChecks?: () => RouteChecks | undefined;
 }

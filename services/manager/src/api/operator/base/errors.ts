@@ -4,7 +4,7 @@ import { describeProblems, type SpecProblem } from '@skep/objects';
 import { type ApplyOutcome, isUpgraded, type StoreView } from '@skep/store';
 import { type ManagerMember, ReplicationError } from '../../../state/replicated-store.ts';
 
-/** The status a caller gets for a proposal or a read that came to no outcome. The cause stays with it. */
+/** The RpcError for a proposal or a read that Raft could not complete, with the original error as its cause. */
 export function fromReplicationError(error: ReplicationError): RpcError {
   const options = { cause: error };
   switch (error.code) {
@@ -30,15 +30,15 @@ export function fromReplicationError(error: ReplicationError): RpcError {
   }
 }
 
-/** Turns what a handler may throw into what its caller sees; undefined for what is nobody's business but the log's. */
+/** Turns what a handler may throw into what its caller sees. Undefined for an error that is only to be logged. */
 export function toRpcError(error: unknown): RpcError | undefined {
   if (error instanceof RpcError) return error;
-  // What is wrong with this machine's disk or tools is said to whoever asked for it, not only to the log.
+  // A fault of this machine's disk or tools is reported to the caller, not only logged.
   if (error instanceof LogStoreError) return new RpcError('failed-precondition', error.message, { cause: error });
   return error instanceof ReplicationError ? fromReplicationError(error) : undefined;
 }
 
-/** True when nothing was done because whoever was asked does not lead: the leader may still be asked. */
+/** True if nothing was done because the manager that was asked does not lead. The call can be sent to the leader. */
 export function isNotLeader(error: unknown): boolean {
   return toRpcError(error)?.notLeader === true;
 }
@@ -66,7 +66,7 @@ export function fromRefusal(outcome: Exclude<ApplyOutcome, { kind: 'applied' }>)
   );
 }
 
-/** The object has moved on since the caller read it. */
+/** The error for an object that has changed since the caller read it. */
 export function versionMismatch(conflict: {
   readonly objectKind: string;
   readonly id: string;
@@ -81,7 +81,7 @@ export function versionMismatch(conflict: {
   );
 }
 
-/** Refuses a spec with anything wrong in it, naming everything that is. */
+/** Throws RpcError that lists all of a spec's problems, if it has any. */
 export function refuseProblems(problems: readonly SpecProblem[]): void {
   if (problems.length > 0) throw new RpcError('invalid-argument', describeProblems(problems));
 }

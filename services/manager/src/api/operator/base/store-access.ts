@@ -16,19 +16,19 @@ import { type ReplicatedStore, ReplicationError } from '../../../state/replicate
 import { fromRefusal, fromReplicationError } from './errors.ts';
 import { PagedView, type PageRequest } from './paging.ts';
 
-/** However patient the caller: Swarm too gives a request 20 s, in which a new leader is long found. */
+/** Caps the caller's deadline. Swarm also gives a request 20 s, which is ample for electing a new leader. */
 const REQUEST_DEADLINE_MS_MAX = 20_000;
 
 /**
- * How long a read waits to be confirmed. Longer than electing a leader takes, and well within a caller's patience, so
- * that it is told which members are missing instead of hearing nothing.
+ * How long a read waits to be confirmed. Longer than an election and well within a caller's deadline, so that the
+ * caller is told which members are missing instead of timing out.
  */
 const READ_WAIT_MS_MAX = 5_000;
 
 /** Each lost race means that another write succeeded, so this many writers of one object all get their turn. */
 const WRITE_ATTEMPTS_MAX = 20;
 
-/** What a handler wants to happen to the store; made without an `await`, so that it rests on one version. */
+/** The change that a handler wants, and its answer. Made without an `await`, so that it is based on one version. */
 export type WritePlan<T> =
   | { readonly kind: 'change'; readonly change: Change; readonly result: (commit: CommitEvent) => T }
   | { readonly kind: 'unchanged'; readonly result: T };
@@ -67,7 +67,7 @@ export interface ReviewedContext extends CallContext {
 
 /** What every Get and List request may ask for. */
 export interface ReadRequest {
-  /** To be answered from what is applied here, without making sure that it is all there is. */
+  /** Answer from this manager's applied state, without confirming that it is up to date. */
   readonly stale?: boolean;
 }
 
@@ -99,7 +99,7 @@ export class StoreAccess {
     return new PagedView(await this.read(context, request), request);
   }
 
-  /** What marks the answer to a stale read; nothing for any other. To be called together with `read`. */
+  /** The `staleRead` field for the answer to a stale read; empty for other reads. Call it together with `read`. */
   mark(request: ReadRequest): { readonly staleRead?: StaleRead } {
     if (request.stale !== true) return {};
     return { staleRead: { appliedIndex: this.store.position().appliedIndex, nodeId: this.selfNodeId } };
@@ -137,7 +137,7 @@ export class StoreAccess {
     }
   }
 
-  /** What is left of the caller's patience, within our own. */
+  /** The time left until the caller's deadline, at most REQUEST_DEADLINE_MS_MAX. Throws if it has passed. */
   deadlineMs(context: CallContext): number {
     const left = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - machineTimeMs(this.clock);
     if (left <= 0) throw new RpcError('deadline-exceeded', 'The deadline passed before the request was processed.');
@@ -168,7 +168,7 @@ async function mapped<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** Throws RpcError when the store has moved past the index that the caller has seen; absent: it did not say. */
+/** Throws RpcError if the store has moved past `checkIndex`, the index that the caller has seen, if it gave one. */
 export function refuseNewerStore(view: StoreView, checkIndex: number | undefined): void {
   if (checkIndex === undefined || view.versionIndex <= checkIndex) return;
   const since = view.changes.after(checkIndex, Number.POSITIVE_INFINITY);

@@ -9,10 +9,10 @@ import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveSecret, resolveVolume } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-/** Of all that a plugin gets to know with a call: nodes get it with each volume. */
+/** Limits the total size of a volume's secrets, because nodes receive them with each volume. */
 const SECRETS_BYTES_MAX = 16 * 1024;
 
-/** In an error, more names would help nobody. */
+/** The most users that an error names. */
 const USERS_NAMED_MAX = 5;
 
 type VolumeMethod = 'createVolume' | 'getVolume' | 'listVolumes' | 'updateVolume' | 'removeVolume';
@@ -49,7 +49,7 @@ export function volumeHandlers(
 
 function planCreate(view: StoreView, spec: VolumeSpec, id: string): WritePlan<{ volume: Volume }> {
   const object = newVolume(view, spec, id);
-  // What the plugin needs can't go while the volume is written.
+  // The volume's secrets must not be removed while it is being written.
   const preconditions = [...new Set(Object.values(object.spec.secrets?.items ?? {}))].map((secretId): Precondition => {
     return { kind: 'secret', id: secretId, versionIndex: view.get('secret', secretId)?.meta.versionIndex ?? 0 };
   });
@@ -60,7 +60,7 @@ function planCreate(view: StoreView, spec: VolumeSpec, id: string): WritePlan<{ 
   };
 }
 
-/** A volume that no plugin knows of yet. Throws what creating it is refused with. */
+/** A new volume that its plugin has not created yet. Throws RpcError if it cannot be created. */
 export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume {
   refuseProblems(validateVolumeSpec(spec));
   const { name } = spec.annotations;
@@ -82,7 +82,7 @@ export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume
   };
 }
 
-/** The spec with its secrets by id, whatever they were called by. Throws RpcError when they can't be a plugin's. */
+/** The spec with its secrets referenced by ID. Throws RpcError if they are binary or too large for a plugin. */
 function withKnownSecrets(view: StoreView, spec: VolumeSpec): VolumeSpec {
   const { secrets, ...rest } = spec;
   const found = Object.entries(secrets?.items ?? {}).map(([key, reference]) => {
@@ -155,7 +155,7 @@ function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan
   return { kind: 'change', change: updateOf('volume', { ...volume, removing: true }), result: () => result };
 }
 
-/** Services that ask for the volume by name, and tasks that have it, of other services or not yet ended. */
+/** The services that mount the volume by name, and the unfinished tasks of other services that have it. */
 function usersOf(view: StoreView, { id, spec }: Volume): string[] {
   const name = spec.annotations.name.toLowerCase();
   const services = view.list('service').filter(({ spec: { task } }) => {

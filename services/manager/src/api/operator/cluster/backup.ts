@@ -6,8 +6,8 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 
 /**
- * The cluster's state with its keys, for managers and the local socket alone (as all of the API). What it sends is not
- * encrypted beyond the connection: the receiver seals it before it touches a disk.
+ * Streams the cluster's state with its keys, for admins only. Only the connection encrypts it, so the receiver must
+ * encrypt it before writing it to disk.
  */
 export function backupHandlers(
   access: StoreAccess,

@@ -85,7 +85,7 @@ export function clusterHandlers(
   };
 }
 
-/** Asks for the tasks to be rebalanced once. What was asked before and is not done yet starts again. */
+/** Requests one rebalancing of the tasks. An earlier request that is not finished starts again. */
 export function planRebalance(view: StoreView, nowMs: number): WritePlan<Cluster> {
   const before = mustHaveCluster(view);
   const { id } = before;
@@ -141,7 +141,7 @@ function planRotation(
   };
 }
 
-/** The cluster's object. Throws failed-precondition before the first change of all is applied. */
+/** The cluster object. Throws failed-precondition until the cluster's very first change is applied. */
 export function mustHaveCluster(view: StoreView): Cluster {
   const cluster = view.cluster();
   if (cluster === undefined)

@@ -9,7 +9,7 @@ import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveNode } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-/** A node with more of them has one trouble, not many. */
+/** The most route conflicts that are reported for a node. Further ones are likely to have the same cause. */
 const WARNINGS_MAX = 20;
 /** A forgotten evacuation keeps tasks off its node for no longer than this. */
 const EVACUATION_MS_MAX = 24 * 60 * 60 * 1000;

@@ -3,7 +3,7 @@ import { hasWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 
-/** For the node to connect to its target and to the manager. */
+/** How long the node has to connect to its target and to the manager. */
 const OPEN_DEADLINE_MS = 5_000;
 
 /** Runs on the leader, which has the nodes' sessions. The tunnel goes to the manager that took the call. */

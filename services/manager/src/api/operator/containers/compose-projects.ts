@@ -57,7 +57,10 @@ function containersOf(view: StoreView, { [PROJECT_LABEL]: project }: Labels): St
     .filter(({ spec, state }) => state !== 'abandoned' && spec.labels[PROJECT_LABEL] === project);
 }
 
-/** Further replicas spread, although Compose may choose any of them for a reference to their service. */
+/**
+ * Whether this is replica 1 of a Compose service. Further replicas spread over the nodes, although Compose may choose
+ * any of them for a reference to their service.
+ */
 function isFirstReplica({ labels }: StandaloneSpec): boolean {
   return (labels[NUMBER_LABEL] ?? '1') === '1';
 }

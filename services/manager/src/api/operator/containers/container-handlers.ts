@@ -44,7 +44,7 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
     leaseContainer: async (request, context) => {
       const plan = (view: StoreView): Change => planLease(view, request, clock.wallTimeMs());
       await records.reserve(context, (view) => planOf(plan(view), undefined));
-      // A service that takes the same port does not wait for this write. The caller settles after a refusal.
+      // Check again: a service can take the same port concurrently. If this throws, the caller settles the lease.
       if (request.start) plan(dependencies.store.view);
       return {};
     },

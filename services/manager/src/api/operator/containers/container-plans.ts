@@ -114,7 +114,7 @@ export function recordOf(view: StoreView, id: string): StandaloneContainer {
   return record;
 }
 
-/** Clients match the engine's wording of this error. */
+/** Throws if another container has the name. Clients match the engine's wording of this error. */
 function refuseTakenName(view: StoreView, name: string, id: string): void {
   const holder = holderOfName(view, name);
   if (holder === undefined || holder.id === id) return;
@@ -125,7 +125,7 @@ function refuseTakenName(view: StoreView, name: string, id: string): void {
   );
 }
 
-/** Clients match "port is already allocated". */
+/** Throws if one of the container's ports is taken. Clients match "port is already allocated". */
 function refuseTakenPorts(view: StoreView, record: StandaloneContainer): void {
   const conflict = containerPortConflict(view, record);
   const port = conflict?.port ?? record.spec.ports.find((one) => clashesWithProxy(view.cluster()?.proxy, one));

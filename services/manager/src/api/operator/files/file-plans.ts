@@ -15,13 +15,13 @@ import { servicesReturningToFile, servicesWithFile } from './container-files.ts'
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 
-/** In an error, more names would help nobody. */
+/** The most services that an error names. */
 const SERVICES_NAMED_MAX = 5;
 
 /** A secret or a config: they differ in who may see them, not in what can be done with them. */
 type File<K extends FileKind> = StoredObjects[K];
 
-/** Refuses a template that would not be filled in. What a secret holds is in no sentence. */
+/** Refuses a template with an unknown placeholder. The error never quotes a secret's content. */
 export function refuseUnknownPlaceholders(kind: FileKind, { data, templateDriver }: File<FileKind>['spec']): void {
   if (templateDriver === undefined) return;
   const problem = findTemplateProblem(Buffer.from(data, 'base64').toString(), 'file');
@@ -30,7 +30,7 @@ export function refuseUnknownPlaceholders(kind: FileKind, { data, templateDriver
   throw new RpcError('invalid-argument', `data: ${given} is not valid in a template. Expected ${TEMPLATE_EXPECTED}.`);
 }
 
-/** For a spec that has been found valid. */
+/** Plans the creation of a secret or config. The spec must already be validated. */
 export function planFileCreate<K extends FileKind>(
   view: StoreView,
   file: { readonly kind: K; readonly id: string; readonly spec: File<K>['spec'] },
@@ -52,7 +52,7 @@ export function planFileCreate<K extends FileKind>(
   };
 }
 
-/** Changes labels; refuses everything else, which stays as it is for life. */
+/** Plans a change of labels. Refuses any other change, because the other fields are immutable. */
 export function planFileUpdate<K extends FileKind>(
   view: StoreView,
   request: {
@@ -86,7 +86,7 @@ export function planFileUpdate<K extends FileKind>(
   };
 }
 
-/** What a new spec says otherwise than it can be, in a word; what it leaves out stays. */
+/** The first immutable field that the new spec changes, if any. An omitted field counts as unchanged. */
 function changedForLife(before: File<FileKind>['spec'], after: File<FileKind>['spec']): string | undefined {
   if (after.annotations.name !== before.annotations.name) return 'name';
   if (after.data !== '' && after.data !== before.data) return 'data';

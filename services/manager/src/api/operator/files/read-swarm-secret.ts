@@ -49,7 +49,7 @@ export async function readSwarmSecret(
   };
   const remove = (): Promise<unknown> =>
     manager.find({ method: 'DELETE', path: `/services/${service}`, signal: timeoutSignal(REMOVAL_DEADLINE_MS) });
-  // A manager that failed during an earlier attempt has left it.
+  // Remove the service that a manager may have left if it failed during an earlier attempt.
   await remove();
   try {
     const created = await manager.json<{ ID: string }>({ method: 'POST', path: '/services/create', json, signal });

@@ -16,7 +16,7 @@ import { StoreAccess } from '../base/store-access.ts';
 import type { ReplicatedStore } from '../../../state/replicated-store.ts';
 import { imageNameHandlers } from './image-names.ts';
 
-/** For all nodes together. A registry that is slower counts as one that does not answer. */
+/** The deadline for asking all nodes, not each. A slower registry counts as one that does not answer. */
 const RESOLVE_DEADLINE_MS = 10_000;
 /** One node may lack a route or a certificate for the registry. */
 const NODES_ASKED_MAX = 3;
@@ -41,7 +41,8 @@ export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<
           `"${request.image}" is not an image reference. Use [registry/]name[:tag].`,
         );
       }
-      // Whatever a registry has under this name is somebody else's image, but not for a stack that did not set it.
+      // A registry's image under a name built in the cluster is a different image, so the lookup is refused. Stacks
+      // that did not set the name may still resolve it.
       const known = options.store.view.get('image', listedImageName(request.image) ?? '');
       const stack = known?.owners?.images.find((one) => request.serviceName.startsWith(`${one.stack}_`))?.stack;
       if (isOwnName(known) && !(request.serviceName !== '' && isForeignName(known, stack))) {
@@ -109,7 +110,7 @@ function trustFor({ credentials, serviceName }: ResolveImageRequest, view: Store
   return ({ id, role }) => role === 'manager' || nodeIds.has(id);
 }
 
-/** Managers first, and then the other trusted ones. */
+/** The ready nodes to ask about an image: managers first, then other trusted nodes, then the rest. */
 function nodesToAsk(view: StoreView, isTrusted: (node: Node) => boolean): readonly Node[] {
   const rankOf = (node: Node): number => Number(node.role === 'manager') + Number(isTrusted(node));
   return view

@@ -5,7 +5,7 @@ import type { StoreAction, StoreView } from '@skep/store';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { computeOwners } from './image-owners.ts';
 
-/** All of them fit into one response. */
+/** The most image names in a cluster, so that all fit into one response. */
 const IMAGE_NAMES_MAX = 10_000;
 
 type Meaning = Omit<ImageName, 'id' | 'meta'>;

@@ -1,4 +1,4 @@
-// No service starts to write beside a container that is none of Skep's tasks, such as one of Docker Compose.
+// Keeps a service from starting to write to a volume beside a container that is not a task, such as one of Compose.
 import type { ControlMethods, ServiceSpec } from '@skep/contracts';
 import {
   dataMountsOf,
@@ -24,7 +24,7 @@ import type { ListedContainer } from './node-copies.ts';
 /** A node that does not answer in this time must not keep a deploy from replacing its tasks. */
 const DEADLINE_MS = 3_000;
 
-/** Refuses such a write, and the plan of such a deploy. A rollback is never refused. */
+/** Refuses a service that would write beside a foreign container, also in a plan. A rollback is never refused. */
 export function withForeignWriterChecks(
   handlers: RpcHandlers<ControlMethods>,
   { store, pool }: ControlDependencies & VolumeDataDependencies,
@@ -91,7 +91,7 @@ async function findRefusals(
   return new Map(answers.flatMap(({ value }) => value));
 }
 
-/** What the service would start to write to, as an engine calls it, with the node of the only copy that counts. */
+/** The volumes and host paths that the service would newly write to, each with its pin's node, or '' for any node. */
 function joiningsOf(view: StoreView, spec: ServiceSpec): { spec: ServiceSpec; source: string; nodeId: string }[] {
   if (isJob(spec.mode) || sharingLabelOf(spec) === true || resolveReplicas(spec.mode) === 0) return [];
   const before = view.byName('service', spec.annotations.name)?.spec;

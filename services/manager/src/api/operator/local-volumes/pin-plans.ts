@@ -50,7 +50,7 @@ export function planRelease(
   return { kind: 'change', change, result: () => ({ formerHostname }) };
 }
 
-/** `copy` is the volume as the node's engine has it. */
+/** Plans pinning a volume to its copy on `node`. `copy` is the volume as that node's engine has it. */
 export function planAdoption(
   view: StoreView,
   caller: Principal,
@@ -70,7 +70,7 @@ export function planAdoption(
   return { kind: 'change', change: writeOf('pin', recorded), result: () => result };
 }
 
-/** The records of the other copies. The leader adds that of the adopted one when it has read its stamp. */
+/** The records of the copies that are not adopted. The leader adds the adopted copy's once it has read its stamp. */
 function passedOver(view: StoreView, adopted: VolumePin, nowMs: number): readonly VolumeCopyRecord[] {
   const { id: name } = adopted;
   const before = view.get('pin', name);

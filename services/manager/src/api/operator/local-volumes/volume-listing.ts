@@ -197,7 +197,10 @@ function stateOf(view: StoreView, pin: VolumePin, exists: boolean | undefined): 
   return isMissing ? 'missing' : 'pinned';
 }
 
-/** Data that a user replaced counts as the newest until the data that took its place has a backup. */
+/**
+ * When a stale copy was last current, and whether it may have newer data. A copy that a user replaced counts as newer
+ * until the data that took its place has a backup.
+ */
 function ageOf(
   view: StoreView,
   pin: VolumePin | undefined,

@@ -21,7 +21,7 @@ export function computeVolumeWarnings(view: StoreView, service: Service): readon
   return warningsOf(view, service, service.spec.task.container.mounts);
 }
 
-/** Those that say where replicas and their data are, and not what an update does. */
+/** The warnings about where replicas and their data are, without those about what an update does. */
 export function replicaWarnings(view: StoreView, service: Service): readonly string[] {
   const { spec } = service;
   return warningsOf(

@@ -23,9 +23,9 @@ import { heldSpecsOf } from '../base/held-specs.ts';
 import { resolveNetwork } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-/** In an error, more names would help nobody. */
+/** The most users that an error names. */
 const USERS_NAMED_MAX = 5;
-/** Routes of nodes named as warnings of one network. */
+/** The most conflicts with nodes' routes that are reported as warnings of one network. */
 const CONFLICTS_NAMED_MAX = 20;
 
 type NetworkMethod = 'createNetwork' | 'getNetwork' | 'listNetworks' | 'updateNetwork' | 'removeNetwork';
@@ -81,7 +81,7 @@ export function planCreate(
     meta: EMPTY_META,
     spec,
     ...(privateEngineName && { privateEngineName }),
-    // The allocator's to give.
+    // The allocator fills in these fields.
     vni: 0,
     subnet: '',
     gateway: '',
@@ -95,7 +95,7 @@ export function planCreate(
   };
 }
 
-/** Refuses a subnet that somebody else has, while the user still listens. */
+/** Refuses a subnet that is taken now, so that the caller gets the error before the allocator would find it. */
 function refuseTaken(
   path: string,
   subnet: string | undefined,
@@ -148,13 +148,13 @@ function planRemoval(view: StoreView, request: RemoveNetworkRequest): WritePlan<
   }
   return {
     kind: 'change',
-    // A task that was given an address meanwhile has made sure that the network is as it was.
+    // A task that has got an address meanwhile had this version of the network as its precondition.
     change: removalOf('network', network),
     result: () => ({ networkId: id }),
   };
 }
 
-/** Who is in the network, for people. Tasks whose service has left are still there until they have ended. */
+/** Names the network's users, for an error. Tasks of a service that has left it count until they have ended. */
 function usersOf(view: StoreView, network: Network, ignoresLost: boolean): string[] {
   const services = servicesIn(view, network.id).map((service) => `service ${service.spec.annotations.name}`);
   const named = new Set(servicesIn(view, network.id).map(({ id }) => id));

@@ -37,7 +37,7 @@ import type { ServiceChange, ServiceWarning } from '../services/volume-changes.t
 import { describeSharing } from '../services/volume-writers.ts';
 import type { DryRun } from './dry-run.ts';
 
-/** Slots listed for one service; all are counted. */
+/** The most slots that are listed for one service. The counts cover all of them. */
 const TASKS_LISTED_MAX = 1_000;
 
 /** Networks that a dry run made, and those whose spec it changed. */
@@ -136,7 +136,7 @@ function interruptionWarning(after: StoreView, { id }: Service, slots: readonly 
   return 'Its work is cut off and fails, because its restart policy forbids starting it again.';
 }
 
-/** Such an update replaces no task, so the plan would look harmless. */
+/** Warns if a volume blocks the update. Such an update replaces no task, so the plan would look harmless. */
 function holdWarning({ updateStatus }: Service): string | undefined {
   const hold = updateStatus?.holdReason;
   return hasHoldCode('volume', hold) ? `The update cannot start (${hold}).` : undefined;
@@ -150,7 +150,7 @@ export function serviceChangesOf(before: StoreView, after: StoreView): readonly 
     .filter((change) => change.before !== change.after);
 }
 
-/** Each warning stands once, with the first changed service that it concerns. */
+/** The change's warnings about backups. Each appears once, with the first changed service that it concerns. */
 export function backupWarnings(before: StoreView, after: StoreView): readonly ServiceWarning[] {
   const warnings = serviceChangesOf(before, after).flatMap((change) => {
     const service = change.before ?? change.after;

@@ -61,10 +61,10 @@ const CHANGES_MAX = 1_000;
 const CHECKED_CHANGES_MAX = 10_000;
 /** Steps of one dry run: an update of a thousand replicas, one by one, takes about three for each. */
 const STEPS_MAX = 10_000;
-/** A plan that has taken this long is given as far as it has come. */
+/** A plan that takes longer is returned incomplete. */
 const PLAN_MS_MAX = 10_000;
 
-/** What would be, and why something is. */
+/** Handlers that explain a task's state, and that show in a dry run what changes would do. */
 export function planHandlers(
   access: StoreAccess,
   { clock, selfNodeId }: ControlDependencies,
@@ -100,7 +100,7 @@ export function planHandlers(
       refuseNewerStore(view, checkIndex);
       const { versionIndex } = view;
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
-      // Both of this version: the store goes on while they are made, and while the dry run runs.
+      // Take both copies at this version: the store keeps changing while they are built, and during the dry run.
       const copies = [copyOf(view), copyOf(view)] as const;
       const before = await timeSliced(copies[0], limit);
       const store = await timeSliced(copies[1], limit);
@@ -276,7 +276,7 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
   }
 }
 
-/** As "service scale" does it: of a job the tasks that are to complete. */
+/** Scales as "service scale" does. For a job, the number is that of the tasks that must complete. */
 function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
   if (mode.kind === 'replicated') return { ...mode, replicas };
   if (mode.kind === 'replicated-job') return { ...mode, totalCompletions: replicas };
@@ -295,7 +295,7 @@ function wantedNetwork(dryRun: DryRun, spec: NetworkSpec): WritePlan<unknown> {
   return planLabels(store, request);
 }
 
-/** A new volume is one that its plugin has made, where it was to: else all tasks that want it would wait. */
+/** Creates or updates a volume in the dry run. A new one counts as made by its plugin, or its tasks would wait. */
 function wantedVolume(dryRun: DryRun, spec: VolumeSpec): Change | undefined {
   const { store } = dryRun;
   const before = store.byName('volume', spec.annotations.name);
@@ -309,7 +309,7 @@ function wantedVolume(dryRun: DryRun, spec: VolumeSpec): Change | undefined {
   return changeOf(planVolumeUpdate(store, request));
 }
 
-/** What it holds is not asked for, and plays no part. */
+/** Creates or updates a secret or config in the dry run, without content, which does not affect a plan. */
 function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName(kind, annotations.name);
@@ -335,7 +335,7 @@ function wantedService(
     return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, ...origin }, nowMs, file);
   // An update's errors, and whether it changes anything, tell what the stored spec has.
   deny(principal && objectDenial(store, principal, { kind: 'service', object: before }));
-  // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
+  // As in a real deploy, the stored name and the `forceUpdate` counter are kept: the file does not set them.
   const kept: ServiceSpec = {
     ...spec,
     annotations: { ...spec.annotations, name: before.spec.annotations.name },

@@ -86,7 +86,7 @@ function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenan
   );
 }
 
-/** Why visitors may not get the page. */
+/** Reasons why visitors may not get the maintenance page. */
 function warningsOf(view: StoreView, stack: string): readonly string[] {
   const services = servicesOfStack(view, stack);
   const proxies = listProxyNodes(view, view.cluster()?.proxy);
@@ -108,7 +108,7 @@ function listUnconfirmed(
     const node = mustExist(view.get('node', nodeId), 'a proxy node');
     const unconfirmed = { hostname, reason: problem || 'Its worker has not answered.', expected: false };
     if (node.status.state === 'down') return [unconfirmed];
-    // A node that a current model leaves out runs no proxy.
+    // A node without its own index runs no proxy in the current routing model, so the model's index counts.
     const index = indexes?.byNode.get(nodeId) ?? indexes?.model ?? -1;
     if (index < versionIndex) return [{ ...unconfirmed, expected: true }];
     if (drainedTaskIds.some((id) => indexes?.isDraining(nodeId, id)))

@@ -45,7 +45,7 @@ function volumeInterruptions(view: StoreView, name: string): readonly Interrupti
   return [{ kind: 'volume', name: policy.volume, cron: policy.schedule.cron, volumes, holders: [service] }];
 }
 
-/** One for the volumes that ask for a pause, and one for those that ask for a stop. */
+/** A stack backup's interruptions: one for the volumes that ask for a pause, and one for those that ask for a stop. */
 function stackInterruptions(view: StoreView, stack: string): readonly Interruption[] {
   // A file that is pinned only when it is written has nothing to save until then.
   const isData = (name: string): boolean =>
@@ -96,7 +96,7 @@ function methodOf(view: StoreView, volume: string): BackupMethod {
   return policyOf(view, volume)?.policy.method ?? 'pause';
 }
 
-/** It has a route or a published port, or a service with one depends on it, directly or not. */
+/** Whether the service has a route or a published port, or one that has depends on it, directly or not. */
 function servesRequests(view: StoreView, service: Service): boolean {
   const reached = new Set([service]);
   for (const { spec } of reached) {

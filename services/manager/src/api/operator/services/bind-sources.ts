@@ -26,7 +26,7 @@ export function withBindChecks(
         .filter(isCheckablePath);
       const isRunning = (): boolean =>
         view.tasksOfService(request.serviceId).some(({ status }) => status.state === 'running');
-      // The others may not add a bind mount, and must not learn what a node has.
+      // Only for admins: other users may not add a bind mount, and must not learn which paths a node has.
       if (paths.length > 0 && context.review && hasRole(context.review.principal(), 'admin') && isRunning()) {
         if (!request.restore) refuseLostProjectMount(request.spec, view.get('service', request.serviceId)?.spec);
         const findings = await inspectHostPaths(pool, paths, context.signal);
@@ -59,7 +59,10 @@ export function refuseLostProjectMount(spec: ServiceSpec, stored: ServiceSpec | 
   }
 }
 
-/** Another client's new service gets the pin that a path already has. Several replicas get only their stack's. */
+/**
+ * Gives a new service's plain bind mounts the pins that other services have for the same paths. A service with several
+ * replicas inherits only from its own stack.
+ */
 export function withInheritedPins(view: StoreView, spec: ServiceSpec): ServiceSpec {
   const isOpen = ({ type, readOnly, project }: Mount): boolean => type === 'bind' && !readOnly && !project;
   if (spec.mode.kind !== 'replicated' || !spec.task.container.mounts.some(isOpen)) return spec;

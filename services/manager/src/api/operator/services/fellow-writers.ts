@@ -43,10 +43,10 @@ export function findFellowWriters(
 
 type Writes = readonly { readonly volume: string; readonly mount: Mount }[];
 
-/** Each write of a service asks for those of all others, which stay the same objects until they change. */
+/** Caches `writesOf`. Writing one service calls it for all others, whose objects stay the same until they change. */
 const WRITES = new WeakMap<Service, Writes>();
 
-/** The first slot stands for all. */
+/** The volumes that the service writes to, with their mounts. Volume names are expanded for the first slot only. */
 export function writesOf(service: Service): Writes {
   const known = WRITES.get(service);
   if (known !== undefined) return known;

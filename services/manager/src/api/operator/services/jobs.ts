@@ -9,7 +9,7 @@ import { resolveService } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { refuseOneOff } from './service-draft.ts';
 
-/** Runs of jobs and one-shot services that operators ask for; all others are the orchestrator's. */
+/** Handles operators' requests to run a job or a one-shot service. The orchestrator starts all other runs. */
 export function jobHandlers(
   access: StoreAccess,
   { clock }: ControlDependencies,

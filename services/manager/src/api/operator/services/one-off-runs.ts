@@ -45,7 +45,7 @@ type ImageCommand = { readonly Config: { readonly Cmd?: readonly string[] | null
 type Program = Pick<ContainerSpec, 'command' | 'args'>;
 type Dependencies = ControlDependencies & Partial<VolumeDataDependencies>;
 
-/** `swarmctl stack run` */
+/** Serves `swarmctl stack run`. */
 export function oneOffHandlers(
   access: StoreAccess,
   { random, pool }: Dependencies,
@@ -60,7 +60,7 @@ export function oneOffHandlers(
   };
 }
 
-/** Only the engine knows an image's command. Empty if it does not answer. */
+/** The default command of the task's image, which only its engine knows. Empty if the engine does not answer. */
 async function readCommand(pool: Dependencies['pool'], task: Task | undefined): Promise<readonly string[]> {
   if (task === undefined || pool === undefined) return [];
   const signal = timeoutSignal(INSPECTION_MS_MAX);

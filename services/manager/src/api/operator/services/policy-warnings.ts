@@ -10,7 +10,7 @@ import {
   whyForeignPolicy,
 } from '../../../volumes/backups/policies/volume-policies.ts';
 
-/** About the policies that a service declares before the change. `resulting` are all services after it. */
+/** Warns of what a change takes from the policies that a service declared. `resulting` are all services after it. */
 export function policyWarnings(
   view: StoreView,
   before: Service,
@@ -34,7 +34,7 @@ export function policyWarnings(
   return [...new Set(losses)];
 }
 
-/** About the policies that only the service's volumes have before the change. */
+/** Warns of what a change takes from policies that no service declares, and only the volumes' pins store. */
 export function storedPolicyWarnings(before: StoreView, after: StoreView, service: Service): readonly string[] {
   return volumeNamesOf(before, service).flatMap((name) => {
     const stored = orphanedPolicyOf(before, name);

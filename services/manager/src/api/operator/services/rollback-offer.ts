@@ -1,7 +1,10 @@
 import type { GetServiceResponse, Service } from '@skep/contracts';
 import { rollbackTarget } from '@skep/orchestration';
 
-/** A client cannot work this out itself, because versions may differ only in values that are hidden from it. */
+/**
+ * The versions that a rollback and an abort would return to, and why the update failed. A client cannot work this out
+ * itself, because versions may differ only in values that are hidden from it.
+ */
 export function rollbackOffer(
   service: Service,
 ): Pick<GetServiceResponse, 'rollbackVersion' | 'abortVersion' | 'updateFailure'> {

@@ -5,7 +5,7 @@ import { findFormerName, isAtWork } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ServiceWarning } from './volume-changes.ts';
 
-/** A new service, which waits for those outside its file that run once too: one may be its former name. */
+/** Makes a new run-once service wait for the stack's others outside its file: it may be one of them, renamed. */
 export function withFormerNames(view: StoreView, created: Service, deployedWith: ServiceNames | undefined): Service {
   const [stack, services] = [stackOfSpec(created.spec), view.list('service')];
   if (deployedWith === undefined || stack === undefined || !runsOnce(created, services)) return created;
@@ -15,7 +15,7 @@ export function withFormerNames(view: StoreView, created: Service, deployedWith:
   return afterServiceIds.length === 0 ? created : { ...created, runOrder: { afterServiceIds, besideServiceIds: [] } };
 }
 
-/** An updated service, which neither waits for the others of its file nor holds them back. */
+/** Updates the service's run order so that it neither waits for the others of its file nor holds them back. */
 export function withFileFellows(view: StoreView, service: Service, deployedWith: ServiceNames | undefined): Service {
   if (deployedWith === undefined) return service;
   const { afterServiceIds = [], besideServiceIds = [] } = service.runOrder ?? {};

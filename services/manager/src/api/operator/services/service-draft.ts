@@ -68,7 +68,7 @@ export function prepareSpec(
   refuseOneOff(given, stored);
   const requested = isRestored ? given : withKeptFields(view, given, stored);
   if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
-  // Before the rest, for where a file is to be may follow from its name.
+  // Resolve secrets and configs first, because a file's target path may default to its name.
   const named = withKnownFiles(
     view,
     stored ? withKeptProjectMounts(requested, stored) : withInheritedPins(view, requested),
@@ -98,7 +98,7 @@ export function prepareSpec(
     ? withRestoredImage(prepared)
     : withDeferredPinsAndPolicies(withCheckedImage(view, prepared, before, principal), stored);
   refuseOversizedService(view, pinned, serviceId);
-  // This default alone is no reason to update a service that an earlier release has stored.
+  // The default rollback order alone is no reason to update a service that an earlier release has stored.
   return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(pinned);
 }
 
@@ -116,7 +116,7 @@ export function withCheckedImage(
   return pinned;
 }
 
-/** A default policy asks for no pin, so it waits with that of its host path. */
+/** As `withDeferredPins`. A default backup policy asks for no pin, so it is deferred with its host path's pin. */
 function withDeferredPinsAndPolicies(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const policies = spec.backups?.items ?? [];
   if (!policies.some(isDefaultPolicy)) return withDeferredPins(spec, stored);
@@ -139,7 +139,7 @@ function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
 }
 
-/** Managers of the previous release would drop the field, so beside them it may only repeat its default. */
+/** While managers of the previous release remain, which would drop `runOnce`, it may only have its default value. */
 function withStorableRunOnce(view: StoreView, given: ServiceSpec): ServiceSpec {
   const { runOnce, ...spec } = given;
   if (runOnce === undefined || isUpgraded(view.cluster())) return given;
@@ -163,7 +163,10 @@ function withUpdateOrder(spec: ServiceSpec): ServiceSpec {
   return { ...spec, rollback: { ...rollback, order: update.order } };
 }
 
-/** A stored DNS setting that is invalid today does not block other changes: workers cut it at its line break. */
+/**
+ * The spec's validation problems, except in DNS settings that are stored already. Those must not block other changes:
+ * workers cut such a setting at its line break.
+ */
 function newProblemsOf(spec: ServiceSpec, stored: ServiceSpec | undefined): ReturnType<typeof validateServiceSpec> {
   const isDnsKept = stored !== undefined && deepEqual(spec.task.container.dns, stored.task.container.dns);
   return validateServiceSpec(spec).filter(({ path }) => !(isDnsKept && path.startsWith('task.container.dns.')));
@@ -192,7 +195,7 @@ function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: 
   );
 }
 
-/** Throws RpcError when a spec that the service had before can't be used any more: what it names has changed hands. */
+/** Throws RpcError if a former spec cannot be used any more, for example because its port is taken or a secret gone. */
 export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
@@ -206,7 +209,7 @@ export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: s
   for (const { target } of spec.task.networks) resolveNetwork(view, target);
 }
 
-/** Whoever may run such containers is root on every node, so the cluster must allow it first. */
+/** Refuses a privileged service unless the cluster allows them: whoever may run one is root on every node. */
 function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
   if (spec.task.container.privileged !== true || view.cluster()?.spec.allowPrivileged === true) return;
   throw new RpcError(
@@ -216,7 +219,7 @@ function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
   );
 }
 
-/** Also for admins: operators could read the secret in the service's tasks. */
+/** Refuses mounts of protected secrets, also for admins, because operators could read them in the service's tasks. */
 function refuseProtectedSecrets(view: StoreView, { task }: ServiceSpec): void {
   for (const [index, { source }] of (task.container.files?.secrets ?? []).entries()) {
     const asset = protectedBy(view, source);
@@ -247,7 +250,7 @@ function attachmentsOf(view: StoreView, spec: ServiceSpec): readonly NetworkAtta
   return attachments;
 }
 
-/** Nothing translates between the two kinds of addresses, so such a port would be open nowhere. */
+/** Refuses a port on an IPv6 address for a service without an IPv6 network. Nothing translates it to IPv4. */
 function refuseIpv6Ports(view: StoreView, spec: ServiceSpec, networks: readonly NetworkAttachmentConfig[]): void {
   const index = spec.endpoint?.ports.findIndex(({ hostAddress }) => hostAddress?.includes(':') === true) ?? -1;
   if (index === -1 || networks.some(({ target }) => view.get('network', target)?.spec.ipv6 !== undefined)) return;

@@ -54,7 +54,7 @@ export function heldImageWarnings(view: StoreView, given: ServiceSpec, before: S
   return [`The image ${name} was rolled back, so the service keeps its present image. To use it anyway, ${remedy}.`];
 }
 
-/** A deploy or a forced update. */
+/** Whether the update asks for the image that the name means now, as a deploy or a forced update does. */
 function followsName({ task }: ServiceSpec, before: Service): boolean {
   return task.container.imageId === '' || task.forceUpdate !== before.spec.task.forceUpdate;
 }
@@ -192,7 +192,7 @@ function hasTasksOlderThan(view: StoreView, { id }: Service, record: ImageName):
     );
 }
 
-/** The platforms belong to the image. */
+/** The spec with the other spec's image, including its ID and its platforms. */
 function withImageOf(spec: ServiceSpec, { task: kept }: ServiceSpec): ServiceSpec {
   const { container, placement } = spec.task;
   const task = {

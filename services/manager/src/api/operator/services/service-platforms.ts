@@ -42,7 +42,7 @@ export function refuseMisfit(view: StoreView, spec: ServiceSpec, stored: Service
   if (misfit !== undefined) throw new RpcError('failed-precondition', misfit);
 }
 
-/** A global service's task is not replaced on another node. */
+/** Describes a node where a global service runs and the new image cannot. Its task would not be replaced elsewhere. */
 function findAbandonedNode(view: StoreView, spec: ServiceSpec, stored: ServiceSpec): string | undefined {
   const service = spec.mode.kind === 'global' ? view.byName('service', stored.annotations.name) : undefined;
   if (service === undefined) return undefined;

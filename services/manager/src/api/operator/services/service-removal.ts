@@ -7,7 +7,7 @@ import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { waitsFor } from './sharing-decisions.ts';
 
-/** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
+/** Removes the service, or marks it as retiring. The orchestrator stops and removes a removed service's tasks. */
 export function planRemoval(
   view: StoreView,
   { reference, retire }: RemoveServiceRequest,
@@ -25,7 +25,10 @@ export function planRemoval(
   };
 }
 
-/** Not one that has never started, which must not start now, nor work that runs once and may have been renamed. */
+/**
+ * Whether a pruned service may keep running until the deploy succeeds. Not if it has never started, since it must not
+ * start now, nor if it is run-once work in progress, which may have been renamed.
+ */
 function mayRetire(view: StoreView, service: Service): boolean {
   if (runsOnce(service, view.list('service')) && isAtWork(view, service)) return false;
   const [newest] = revisionsOf(view, stackOfSpec(service.spec) ?? '');

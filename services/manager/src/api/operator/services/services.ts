@@ -145,7 +145,7 @@ export function serviceHandlers(
   };
 }
 
-/** The change would end the upgrade's release without a verdict, or be lost in its restore. */
+/** Refuses a change during an upgrade: it would end the release without a verdict, or be lost in its restore. */
 function refuseDuringUpgrade(view: StoreView, spec: ServiceSpec): void {
   const stack = stackOfSpec(spec);
   if (stack === undefined || !isLeasedByUpgrade(view, stack)) return;
@@ -167,7 +167,7 @@ export function planCreate(
   file?: StackFile,
 ): WritePlan<{ service: Service }> {
   const { spec: given, id, registryCredentials, restore, principal } = request;
-  // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
+  // Check the name first: creating a service twice should report the name, not the ports that it publishes.
   const holder = view.byName('service', given.annotations.name);
   if (holder !== undefined) {
     const { name } = holder.spec.annotations;
@@ -201,9 +201,8 @@ export function planCreate(
 }
 
 /**
- * The new spec takes the old one's place, which stays as one to roll back to. When tasks must be replaced for it, an
- * update that was under way, or paused, is over with that: the updater starts afresh when it finds tasks of an older
- * spec version.
+ * Replaces the spec, and keeps the old one for rollbacks. If tasks must be replaced, a running or paused update ends:
+ * the updater starts afresh when it finds tasks of an older spec version.
  */
 export function planUpdate(
   view: StoreView,
@@ -237,7 +236,7 @@ export function planUpdate(
     nowMs: now,
     principal,
   });
-  // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
+  // Reuse the former spec's objects where they are equal, so that later comparisons can skip them by identity.
   const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =
     restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
@@ -312,7 +311,7 @@ function withoutFinishedUpdate(service: Service): Service {
   return updateStatus?.state === 'completed' || updateStatus?.state === 'rollback-completed' ? rest : service;
 }
 
-/** Who updates a service knows what it was; its former versions would be most of the answer. */
+/** Drops the former versions from an update's answer. They would be most of it, and the caller needs none. */
 function withoutFormer(service: Service): Service {
   return service.history === undefined ? service : { ...service, history: { ...service.history, former: [] } };
 }

@@ -64,7 +64,10 @@ export function withSharingDecisions(view: StoreView, after: Service, { deployed
   return { ...after, sharing: { items: [...decisions.values()].filter(({ serviceId }) => exists(serviceId)) } };
 }
 
-/** Whether the service's own tasks may. A file says that anew, and a command changes it only through what it sets. */
+/**
+ * Whether the service's own tasks may write to a volume at the same time. A file decides that anew, and a command
+ * changes it only through what it sets.
+ */
 function mayOverlap(view: StoreView, { before, after }: ServiceWrite, isFromFile: boolean): boolean {
   if (before === undefined) return asksToShare(after.spec);
   if (holdsReplicas(before)) return false;
@@ -99,7 +102,7 @@ function pinnedVolumeOf(view: StoreView, { before, after }: ServiceWrite): strin
   })[0];
 }
 
-/** Undefined if there is nothing new to store. Two services without a decision share. */
+/** Whether the two services may share a volume; undefined if nothing new is to be stored. By default they may. */
 function mayShare({ before, after }: ServiceWrite, fellow: FellowWriter, companions?: Companions): boolean | undefined {
   const known = sharingBetween(after, fellow.other)?.allowed;
   if (known === true) return undefined;

@@ -27,7 +27,7 @@ export function refuseUnresolvedRun(view: StoreView, service: Service): void {
   if (isGuarded(service)) refuseAmong(view, tasksUnderNameOf(view, service));
 }
 
-/** The same for a change that starts the service's work: a new version, or a scale-up from 0. */
+/** As `refuseUnresolvedRun`, for a change that starts the service's work: a new version, or a scale-up from 0. */
 export function refuseRerun(view: StoreView, before: Service, after: Service, now: number): void {
   const starts = after.specVersion !== before.specVersion || (isScaledToZero(before) && !isScaledToZero(after));
   if (starts) refuseUnresolvedRun(view, after);
@@ -43,7 +43,7 @@ export function refuseRerun(view: StoreView, before: Service, after: Service, no
   );
 }
 
-/** The same for a new service, which may be a removed one, or one of its stack's under another name. */
+/** As `refuseUnresolvedRun`, for a new service, which may be a removed one, or one of its stack's renamed. */
 export function refuseRecreatedRun(view: StoreView, created: Service): void {
   const { spec } = created;
   if (isExposed(spec) || allowsCopy(spec) || spec.schedule !== undefined) return;
@@ -59,7 +59,7 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
   refuseAmong(view, tasksOnDownNodes(view).filter(isRelated));
 }
 
-/** For a change that runs the service again, although nobody may have checked its last run. */
+/** Warns if a change runs the service again although its last run's outcome is unknown, and may be unchecked. */
 export function rerunWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
   if (before === undefined || before.specVersion === after.specVersion || !isGuarded(after)) return [];
   const tasks = view.tasksOfService(before.id);

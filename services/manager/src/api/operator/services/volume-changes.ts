@@ -105,7 +105,7 @@ export function computeVolumeChangeWarnings(
   });
 }
 
-/** The stored policies of a service that count for nothing. */
+/** Warns of the service's backup policies that are ignored, and says why. */
 export function foreignPolicyWarnings(view: StoreView, service: Service): readonly string[] {
   return (service.spec.backups?.items ?? []).flatMap((policy) => {
     const { volume, excluded } = policy;
@@ -136,7 +136,7 @@ export function keptPolicyWarnings(
   ].map((subject) => `The backup policy of ${subject} is not rolled back. To change it, deploy "x-backup".`);
 }
 
-/** What comes from the volume's own x-backup. */
+/** The part of a policy that comes from the volume's own x-backup, and not from the stack's. */
 function ownPartOf(policy: VolumeBackupPolicy | undefined): VolumeBackupPolicy | undefined {
   if (policy === undefined || (isDefaultPolicy(policy) && policy.excluded !== true)) return undefined;
   const { stack: _, ...own } = policy;
@@ -147,7 +147,10 @@ export function toSentences(warnings: readonly ServiceWarning[]): readonly strin
   return warnings.map(({ name, text }) => `service ${name}: ${text}`);
 }
 
-/** A new service is compared with the removed ones, one of which it may be under another name. */
+/**
+ * Warns if a mount gets another source than before, since no data is copied. For a new service, `predecessors` are the
+ * removed ones, because it may be one of them renamed.
+ */
 function switchWarnings(predecessors: readonly Service[], { spec }: Service): readonly string[] {
   const describe = ({ type, source, project }: Mount): string => {
     if (source === '' && project) return `the sent files of ${project.path}`;
@@ -167,7 +170,7 @@ function switchWarnings(predecessors: readonly Service[], { spec }: Service): re
   });
 }
 
-/** A pin keeps one of the copies that replicas have on their nodes. */
+/** Warns that newly pinning a volume keeps only one of the copies that replicas have on their nodes. */
 function mergeWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
   const running = view.tasksOfService(after.id).filter(({ status }) => status.state === 'running');
   return after.spec.task.container.mounts.flatMap((mount) => {

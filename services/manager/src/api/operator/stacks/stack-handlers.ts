@@ -56,7 +56,7 @@ export function stackHandlers(
     return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.timeline?.());
   };
 
-  /** A revision that has not succeeded must not pass for a good one merely because its tasks run. */
+  /** Whether an unsuccessful newest revision still answers 5xx. It must not count as good just because it runs. */
   const stillHasErrors = async ({ newest, services }: RevisionHistory): Promise<boolean> =>
     newest !== undefined &&
     newest.state !== 'succeeded' &&
@@ -215,7 +215,7 @@ export function checkStackName(stack: string): void {
   throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
 }
 
-/** The restore would replace what the release writes. */
+/** Refuses a release during a restore of the stack, which would replace what the release writes. */
 function refuseDuringRestore(view: StoreView, stack: string): void {
   const restore = stackRestoreOf(view, stack);
   if (restore === undefined || awaitsRestoredStack(restore)) return;
@@ -248,7 +248,7 @@ function volumeWarnings(
   ];
 }
 
-/** A user may take over from an automatic rollback that waits for a migration. */
+/** Whether a user's rollback must wait. It may take over from an automatic one that waits for a migration. */
 function holdsUpRollback(history: RevisionHistory): boolean {
   const { newest } = history;
   return newest?.state === 'applying' && !(newest.user === '' && protectedMigrations(history).length > 0);
@@ -261,7 +261,7 @@ function isBusy(history: RevisionHistory, nowMs: number): boolean {
   return newest.state === 'applying' || isTaken || protectedMigrations(history).length > 0;
 }
 
-/** The verdict would tell the caller how another stack's service stands. */
+/** Refuses written services of other stacks, because the verdict would tell the caller their state. */
 function refuseForeignServices(view: StoreView, { stack, written }: AdvanceDeployRequest): void {
   for (const { serviceId } of written?.items ?? []) {
     const labels = view.get('service', serviceId)?.spec.annotations.labels;
@@ -330,7 +330,7 @@ function planOf<T>(history: RevisionHistory, result: T): WritePlan<T> {
   return change === undefined ? { kind: 'unchanged', result } : { kind: 'change', change, result: () => result };
 }
 
-/** The content has registry credentials and the values of environment variables. */
+/** The revision as callers may see it: without its content, which has registry credentials and environment values. */
 export function presentRevision({ watch, warnings: _, ...revision }: StackRevision): StackRevision {
   return { ...revision, content: '', ...(watch && { watch: { ...watch, token: '' } }) };
 }

@@ -145,7 +145,7 @@ function refuseUnplanned({ stack, plannedImages }: UpgradeStackRequest, changes:
   throw new RpcError('aborted', `The images of stack "${stack}" have changed since that plan. Look at the new one.`);
 }
 
-/** Throws RpcError if the stack cannot have the way back that the request asks for. */
+/** Whether the upgrade takes a backup, and restores it on failure. Throws RpcError if the request cannot be met. */
 function planSafeguards(
   view: StoreView,
   { stack, withoutBackup, restoreOnFailure }: UpgradeStackRequest,

@@ -13,7 +13,7 @@ import { resolveUser } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { principalOf } from '../identity.ts';
 
-/** All of them fit into one response. */
+/** The most users in a cluster, so that all fit into one response. */
 const USERS_MAX = 1_000;
 
 export interface UserDependencies extends Pick<ControlDependencies, 'store' | 'clock' | 'random'> {
