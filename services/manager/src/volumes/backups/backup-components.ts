@@ -9,7 +9,7 @@ import { RepositoryUpkeep } from './repository-upkeep.ts';
 import { restoreRunner } from './restore-runner.ts';
 import { verificationRunner } from './verification-runner.ts';
 
-/** The leader's loops that back up, restore and verify. `hold` lets the API reach the upkeep. */
+/** The leader's loops that back up, restore and verify. `hold` gives the API access to the RepositoryUpkeep. */
 export function createBackupComponents(
   context: ClusterBackupContext,
   hold: (upkeep: RepositoryUpkeep) => Runnable,

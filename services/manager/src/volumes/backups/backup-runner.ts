@@ -25,7 +25,7 @@ import { tidyRepository } from './restic/tidying.ts';
 import { policyOf } from './policies/volume-policies.ts';
 import { VolumeSaver, type WholeBackup } from './saving/volume-saver.ts';
 
-/** A smaller difference does not matter for the age of a backup. */
+/** The least clock skew that is recorded. A smaller one does not matter for the age of a backup. */
 const CLOCK_SKEW_MS_MIN = 5 * 60_000;
 const UNTAGGED = 'The backup is complete. It may be listed under a new ID later. Both IDs work.';
 const RELEASE_WAIT_MS_MAX = 60 * 60_000;
@@ -74,7 +74,7 @@ export function withBackupResult(pin: VolumePin, operation: VolumeOperation): Vo
   return { ...pin, backup: { ...undated, ...date, nodeId, ...leftOver } };
 }
 
-/** Tagging gives a snapshot a new ID. The node may be lost before the backup has learnt it. */
+/** Adds a note if the snapshot's ID is not final: tagging changes it, and the node may be lost before that is read. */
 function withIdNote(pin: VolumePin, ended: VolumeOperation): VolumePin {
   if (ended.state !== 'succeeded' || ended.stack || !BACKUP_STATE.read(ended).isUntagged) return pin;
   const earlier = pin.history?.items.slice(1) ?? [];
@@ -87,7 +87,10 @@ async function judgeServices(group: OperationGroup): Promise<void> {
   await group.save({ parameters: BACKUP_STATE.write({ isJudged: true }), ...(unhealthy !== '' && { unhealthy }) });
 }
 
-/** The leader dates the backup, and the node its snapshot. Nothing tells which is right, so both dates are kept. */
+/**
+ * Records the skew between the leader, which dates the backup, and the node, which dates its snapshot. Nothing tells
+ * which is right, so both dates are kept.
+ */
 async function compareClocks(run: OperationRun): Promise<void> {
   try {
     const nodeTimeMs = await run.node(run.operation.sourceNodeId).wallTimeMs();
@@ -111,7 +114,10 @@ async function releaseUsers(group: OperationGroup): Promise<void> {
   await group.save({ holdsUsers: false, parameters: BACKUP_STATE.write({ pausedIds: [] }) });
 }
 
-/** In the middle of a release, the data would fit neither revision. Undefined if the stack is too large to have one. */
+/**
+ * Waits until no release is under way, since the data would then fit neither revision, and returns the running one.
+ * Undefined if the stack is too large to have a revision.
+ */
 async function awaitRunningRevision(run: OperationRun, stack: string): Promise<StackRevision | undefined> {
   let running: { readonly revision?: StackRevision } | undefined;
   const isSettled = async (): Promise<boolean> => {
@@ -183,7 +189,7 @@ async function backUp(
   );
 }
 
-/** Each attempt has an ID of its own, because an interrupted one may have been committed. */
+/** What all snapshots of a stack's backup record. Each attempt gets a new ID: an interrupted one may have committed. */
 function describeWhole({ lead, volumes, stack }: OperationGroup, revision: StackRevision | undefined): WholeBackup {
   const { beforeRelease } = BACKUP_STATE.read(lead.operation);
   const isAwaited = revisionsOf(lead.view, stack?.name ?? '').some(
@@ -236,7 +242,10 @@ async function saveAll(group: OperationGroup, saverOf: (run: OperationRun) => Vo
   await step('copying', withMethod('live'));
 }
 
-/** Takes the turn of the `held` parts. Returns those that it has stopped: none, if that would do harm. */
+/**
+ * Stops the users of the `stopping` parts, and gets the turn to pause those of the other `held` parts. Returns the
+ * stopped parts: none if a stop is unsafe, in which case all are to be paused.
+ */
 async function holdUsers(
   group: OperationGroup,
   held: readonly OperationRun[],
@@ -257,7 +266,7 @@ async function holdUsers(
   return stopping;
 }
 
-/** What it cannot do now is left to the leader's upkeep of the repository. */
+/** Tags the new snapshots and applies retention. What cannot be done now is left to RepositoryUpkeep. */
 async function tidy(group: OperationGroup, turns: RepositoryTurns): Promise<void> {
   const { view, operation, context } = group.lead;
   const restic = resticOf(group.lead, operation.sourceNodeId);

@@ -207,7 +207,7 @@ function withStatus(pin: VolumePin, { status }: Series, value: BackupScheduleSta
   return { ...pin, backup: { ...pin.backup, [status]: value } };
 }
 
-/** A failure of a schedule that no longer exists would raise an alert for ever. A suspended one may come back. */
+/** Drops a schedule's status. Its error would alert for ever, so it goes too, unless the policy is only suspended. */
 function withoutSchedule(view: StoreView, pin: VolumePin, { status }: Series): VolumePin {
   const { [status]: _, ...results }: VolumeBackupStatus = pin.backup ?? {};
   const { error, quoted: __, ...cleared } = results;

@@ -31,14 +31,14 @@ const STATE_RUNS_MAX = 10;
 const ERROR_LENGTH_MAX = 2_000;
 const PRUNE_PERIOD_MS = 7 * 24 * 3_600_000;
 const SLEEP_MS_MAX = 60_000;
-/** After the repository was found locked or in use. */
+/** How soon tidying is retried after the repository was found locked or in use. */
 const TIDY_RETRY_MS = 20_000;
 const TIDY_RETRY_MS_MAX = 10 * 60_000;
 const PRUNE_RETRY_MS = 10 * 60_000;
 /** A stalled storage must not hold up the backups that wait for a prune, or the next backup of the state. */
 const PRUNE_DEADLINE_MS = 5 * 3_600_000;
 const STATE_DEADLINE_MS = 2 * 3_600_000;
-/** Leaves the rest of that time to the state. */
+/** The part of STATE_DEADLINE_MS that artifacts may take. The rest is left for the cluster's state. */
 const ARTIFACTS_DEADLINE_MS = 3_600_000;
 const STATE_ID = 'state';
 const BARRIER_DEADLINE_MS = 10_000;
@@ -61,7 +61,10 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     super({ ...context, turns });
   }
 
-  /** For a backup whose state goes to a file. Rejects with OperationFailure if the repository cannot be used. */
+  /**
+   * Saves only the artifacts, for a backup whose state goes to a file. Rejects with OperationFailure if the repository
+   * cannot be used.
+   */
   backUpArtifacts(
     artifacts: readonly UsedArtifact[],
     within: AbortSignal,
@@ -213,7 +216,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     await this.update(signal, (now) => ({ ...now, prunedAtMs: clock.wallTimeMs(), pruneError }));
   }
 
-  /** False if the repository was locked. */
+  /** Runs "restic prune". False if the repository was locked. */
   private async prune(signal: AbortSignal): Promise<boolean> {
     const { pool, store } = this.dependencies;
     const pruneOn = (engine: NodeEngine): Promise<boolean> => {

@@ -55,9 +55,9 @@ function withRestoreResult(pin: VolumePin, ended: VolumeOperation): VolumePin {
   return { ...pin, lastRestore: { ...lastRestore, hasLaterAttempt: true } };
 }
 
-/** A migration that was running when the restore began has completed since, on the data that was then replaced. */
+/** Notes migrations that the restored data lacks. One may have completed during the restore, on the replaced data. */
 async function noteMissingRuns(run: OperationRun): Promise<void> {
-  // The revision that returns with its data lacks the same runs.
+  // No note is needed if the revision is restored with its data, because it lacks the same runs.
   if (RESTORE_STATE.read(run.operation).release?.number !== undefined) return;
   const pins = run.operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
   const runs = pins[0]?.lastRestore?.runs;
@@ -99,7 +99,10 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
   await run.save({ parameters: RESTORE_STATE.write({ staged }) });
 }
 
-/** A copy has no network and lacks other volumes, so what it has made of restored files must not go live. */
+/**
+ * Stages the data, and checks it with a copy of the service. If the copy changed the files, they are staged again: it
+ * has no network and lacks other volumes, so its changes must not go live.
+ */
 async function fillAndCheck(run: OperationRun, turns: RepositoryTurns): Promise<StagedSnapshots> {
   const snapshots = await fillStaging(run, turns);
   const filledAtMs = await run.node(run.operation.targetNodeId).wallTimeMs();

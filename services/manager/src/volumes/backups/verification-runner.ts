@@ -32,7 +32,7 @@ interface Trial {
   /** Undefined if there is nothing to start. */
   readonly service: Service | undefined;
   readonly checks: Checks;
-  /** Those whose own check, if they have one, is among them. */
+  /** The volumes whose own check, if they have one, is among `checks`. */
   readonly volumes: readonly string[];
   readonly canLoadDump: boolean;
   /** The service that declared a volume's policy, or rejected its backup, is gone, and its checks with it. */
@@ -95,7 +95,7 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   await run.save({ notes: [`${subject}${outcome}`] });
 }
 
-/** A trial without the checks that a backup has failed must not clear its rejection. */
+/** Fails if a backup is already rejected: a trial without the checks that it failed must not clear the rejection. */
 function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): void {
   const rejected = snapshots.find((one) => withVerdict(view, one).verified === false);
   if (rejected === undefined) return;
@@ -137,8 +137,9 @@ async function prove(run: OperationRun, service: Service, checks: Checks): Promi
 }
 
 /**
- * A copy fails on damaged data, and also on good data if it needs its database. Nothing tells these apart for certain:
- * WordPress runs alone on an empty volume, and needs its database once it is installed. So the user gets the evidence.
+ * The error for an unhealthy copy of a service. A copy fails on damaged data, and also on good data if it needs its
+ * database. Nothing tells these apart for certain: WordPress runs alone on an empty volume, and needs its database once
+ * it is installed. So the user gets the evidence.
  */
 async function explain(run: OperationRun, service: Service, { message }: UnhealthyCopy): Promise<Error> {
   const { policy } = policyOf(run.view, VERIFICATION_STATE.read(run.operation).volume) ?? {};

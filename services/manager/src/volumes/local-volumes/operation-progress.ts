@@ -19,7 +19,7 @@ export class OperationProgress {
     return this.byOperation.get(operationId) ?? UNKNOWN;
   }
 
-  /** That of the parts of one operation together. */
+  /** The combined progress of the parts of one operation. */
   ofAll(operationIds: readonly string[]): Progress {
     return operationIds
       .map((id) => this.of(id))

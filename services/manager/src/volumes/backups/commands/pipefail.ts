@@ -1,6 +1,9 @@
 const SHELL = /(^|\/)(ba)?sh$/;
 const PIPE = /(?<!\|)\|(?!\|)/;
-/** Arguments: the shell, and its own. Debian 12's and Ubuntu's sh lack the option, but those images have bash. */
+/**
+ * Runs a shell with pipefail. Arguments: the shell, then its arguments. Debian 12's and Ubuntu's sh lack the option,
+ * but those images have bash.
+ */
 const LAUNCHER = `"$0" -o pipefail -c : 2>/dev/null && exec "$0" -o pipefail "$@"
 exec bash --posix -o pipefail "$@"`;
 

@@ -12,7 +12,7 @@ const COMMAND_MS_MAX = 30 * 60_000;
 const EXIT_POLL_MS = 50;
 const READY_POLL_MS = 500;
 const NOT_YET = 1;
-/** As for a command that ends with its container. */
+/** The exit code of a command that is killed with its container. */
 const KILLED = 137;
 
 interface CommandResult {

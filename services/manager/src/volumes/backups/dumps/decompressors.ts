@@ -112,7 +112,7 @@ function zstdFrames(onText: OnText): Decompressor {
   };
 }
 
-/** Node.js has no decoder for these formats, and one in JavaScript would hold up the leader. */
+/** Decompresses in a child process: Node.js lacks these formats, and a JavaScript decoder would block the leader. */
 function running(program: string, flags: readonly string[], onText: OnText): Decompressor {
   const child = spawn(program, ['-dc', ...flags], { env: { PATH: process.env['PATH'], LC_ALL: 'C' } });
   let errors = '';

@@ -97,7 +97,7 @@ export class DumpEndCheck {
     this.preamble = hasBegun ? undefined : preamble;
   }
 
-  /** Without those that the chunk before had whole. */
+  /** Finds each occurrence of `mark`, except those that lay wholly in the previous chunk. */
   private find(text: string, mark: string): readonly { readonly at: number; readonly mark: string }[] {
     const found = [];
     let at = text.indexOf(mark, this.tail.length - mark.length + 1);

@@ -58,7 +58,7 @@ export async function loadDump(
   }
 }
 
-/** Only notes the problem if the user has asked for an incomplete restore. */
+/** Throws OperationFailure, or only notes the problem if the user has allowed an incomplete restore. */
 export async function failUnlessAccepted(run: OperationRun, problem: string): Promise<void> {
   if (STAGING_STATE.read(run.operation).allowsIncomplete) return run.save({ notes: [problem] });
   const override = run.operation.verifies === true ? '' : ' To restore all the same, add "--allow-incomplete".';

@@ -1,7 +1,7 @@
 // Loaders such as psql and mongorestore exit with 0 after the database has refused a part of the dump.
 import { stripVTControlCharacters } from 'node:util';
 
-/** In each of PostgreSQL's languages. */
+/** The word "ERROR" in each of PostgreSQL's languages. */
 const ERROR = 'ERROR|FEHLER|ERREUR|ERRORE|ERRO|FEL|BŁĄD|CHYBA|HATA|ОШИБКА|ПОМИЛКА|错误|錯誤|エラー|오류';
 const ERROR_LINES = [
   // PostgreSQL

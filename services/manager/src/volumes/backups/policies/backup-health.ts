@@ -24,8 +24,8 @@ export interface BackupHealth {
 }
 
 /**
- * For each volume that has a policy or has been backed up, unless it is excluded. One with a schedule of its own but no
- * pin becomes overdue.
+ * The health of each volume that has a policy or has been backed up, unless it is excluded. A volume with a schedule of
+ * its own but no pin becomes overdue.
  */
 export function volumeBackupHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   const policies = volumesWithPolicies(view);
@@ -57,14 +57,14 @@ function isLeftOut(policy: VolumeBackupPolicy | undefined): boolean {
   return policy?.excluded === true && policy.schedule === undefined;
 }
 
-/** The same about verifications, for each volume that has a schedule for them or whose last one failed. */
+/** The health of verifications, for each volume that has a schedule for them or whose last one failed. */
 export function verificationHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   return view.list('pin').flatMap((pin) => {
     const { error, quoted, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
     if ((error === undefined && status === undefined) || isPolicySuspended(view, pin.id)) return [];
     if (status === undefined && isLeftOut(policyOf(view, pin.id)?.policy)) return [];
     const { atMs, verified } = lastBackupOf(view.cluster(), pin);
-    // Without a backup, that is the problem.
+    // Without a backup, no verification is overdue: the missing backup is the problem to report.
     const schedule = atMs === undefined ? undefined : status?.schedule;
     const isElsewhere = verified !== pin.backup?.verification?.verified;
     const passedAtMs = isElsewhere ? undefined : succeededAtMs;
@@ -86,8 +86,9 @@ export function stateBackupHealth(view: StoreView, nowMs: number): readonly Back
 }
 
 /**
- * Counts from the last success, or from when the schedule took effect if that is later. Of two dates in the past, the
- * later one counts. The leader's date in the future counts until a run fails.
+ * Whether a schedule is overdue, counted from the last success, or from when the schedule took effect if that is later.
+ * Of the leader's and the node's date of that success, the later one in the past counts. A leader's date in the future
+ * counts until a run fails.
  */
 function isLate(
   schedule: BackupSchedule | undefined,

@@ -71,7 +71,7 @@ export function verifiedSetOf(view: StoreView, pin: VolumePin, method: BackupMet
   return [pin, ...dumpCompanionsOf(view, pin.id).flatMap((name) => view.get('pin', name) ?? [])];
 }
 
-/** Its data is a directory of the engine, which a restore can replace. */
+/** Whether the volume's data is a directory of the engine, which a restore can replace. */
 export function isPlain(view: StoreView, { id, nodeId, definition }: VolumePin): boolean {
   const isConfigured = view.get('node', nodeId)?.description?.configuredVolumes?.names.includes(id) === true;
   return !isConfigured && !hasDriverSettings(definition);

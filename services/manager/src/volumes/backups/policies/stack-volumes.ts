@@ -32,7 +32,7 @@ export function volumesOfStack(view: StoreView, stack: string): readonly string[
   return [...names].filter((name) => policyOf(view, name)?.policy.excluded !== true).sort(compareText);
 }
 
-/** Those of them that are the stack's own, and have had data. Of a stack without services, all that it has left. */
+/** The pins that a stack's backup covers: its own that have had data. Without services, all that it has left. */
 export function savedPinsOf(view: StoreView, stack: string): readonly VolumePin[] {
   const isRemoved = !view.list('service').some(({ spec }) => stackOfSpec(spec) === stack);
   const pins = isRemoved

@@ -42,7 +42,10 @@ export function isPolicySuspended(view: StoreView, volume: string): boolean {
   return orphanedPolicyOf(view, volume) !== undefined && policyOf(view, volume) === undefined;
 }
 
-/** There is no command for a dump then. A pause is safe for a database too, and fails no request as a stop would. */
+/**
+ * An orphaned policy, with the service that inherits it. That has no dump command, so a dump becomes a pause, which is
+ * safe for a database too, and fails no request as a stop would.
+ */
 function inheritedPolicyOf(view: StoreView, volume: string): ServicePolicy | undefined {
   const stored = orphanedPolicyOf(view, volume);
   if (stored === undefined) return undefined;

@@ -2,9 +2,9 @@ import { bash, FINGERPRINT, type Recipe } from './recipe.ts';
 
 interface Dialect {
   readonly client: string;
-  /** With the options that only it has. */
+  /** The dump program, with the options that only this dialect has. */
   readonly dumper: string;
-  /** Of the image's variables, by precedence. */
+  /** The prefixes of the image's environment variables, by precedence. */
   readonly prefixes: readonly string[];
   /** Selects each account's `user`, `kind`, `name` in SQL and `place` in the dump, but not the server's or image's. */
   readonly accounts: string;

@@ -10,7 +10,7 @@ type Command = readonly string[];
 
 export interface PolicyCommands {
   readonly recipe: Recipe | undefined;
-  /** Empty for none, as is `restore`. */
+  /** The dump command. It is empty if there is none, and so is `restore`. */
   readonly dump: Command;
   readonly restore: Command;
   readonly checks: readonly Command[];

@@ -55,14 +55,17 @@ edit_roles() {
   done
 }`;
 
-/** The load may change the password that it logs in with. The copy has no network. */
+/** Trusts local logins, because the load may change its own password. The service's copy has no network. */
 const TRUST_LOADER = `
 cd "$PGDATA"
 rules=$(<pg_hba.conf)
 printf '%s trust\\n' 'local all all' 'host all all 127.0.0.1/32' >pg_hba.conf
 sql -c 'select pg_reload_conf()' >/dev/null`;
 
-/** They take effect at the next start. Another version's postgresql.conf may have settings that no longer exist. */
+/**
+ * Restores the configuration files, which take effect at the next start. Another version's postgresql.conf is left out,
+ * because it may have settings that no longer exist.
+ */
 const RESTORE_FILES = `
 echo "$rules" >pg_hba.conf
 own=$(<postgresql.conf)

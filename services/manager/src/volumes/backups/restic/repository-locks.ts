@@ -4,10 +4,10 @@ import type { RepositoryTurns } from './repository-turns.ts';
 import { type Restic, ResticFailure } from './restic.ts';
 import { parseLocks, type RepositoryLock } from './restic-output.ts';
 
-/** Stands for the operation of the helpers that tidy or prune the repository. */
+/** The operation ID of the helpers that tidy or prune the repository, which belong to no real operation. */
 export const UPKEEP_ID = 'repository';
 
-/** A backup is overdue after that. */
+/** The longest wait for another program's lock. After it, a backup is overdue. */
 const LOCK_WAIT_MS_MAX = 6 * 3_600_000;
 const LOCK_RETRY_MS = 10_000;
 const FREE_RETRY_MS = 500;

@@ -17,7 +17,7 @@ import { type BackupSummary, parseSummary } from './restic-output.ts';
 
 /** Where a volume's files are in its snapshots, on whichever node they were taken. */
 export const DATA_PATH = '/data';
-/** Where a dump is. */
+/** The name of a dump's file in its snapshot. */
 export const DUMP_FILE = 'dump';
 const HOST = 'skep';
 /** The volume's users wait for the final pass, so it does not sit out an outage of the storage. */
@@ -44,7 +44,7 @@ exec "$@"`;
 export interface Draft extends BackupSummary {
   /** Finds it again, because tagging a snapshot changes its ID. */
   readonly runId: string;
-  /** Taken before a first pass. */
+  /** The time taken before a first pass. See FIRST_PASS. */
   readonly mark: number;
 }
 

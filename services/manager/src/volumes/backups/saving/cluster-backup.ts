@@ -58,7 +58,7 @@ function describeUnsaved(byError: ReadonlyMap<string, readonly UsedArtifact[]>):
   return sentences.join(' ');
 }
 
-/** For a backup whose state goes to a file. */
+/** Saves the artifacts and a snapshot whose tags keep them, for a backup whose state goes to a file. */
 export async function saveArtifacts(
   clusterId: string,
   { writer, saver }: BackupWriters,

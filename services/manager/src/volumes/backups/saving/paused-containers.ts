@@ -50,7 +50,7 @@ function engineOf({ context, operation }: OperationRun): NodeEngine {
   return context.pool.engine(operation.sourceNodeId);
 }
 
-/** Needs neither leadership nor a live operation. */
+/** Unpauses the containers that the backup paused. Needs neither leadership nor a live operation. */
 export async function unpauseUsers(run: OperationRun): Promise<void> {
   const { sourceNodeId } = run.operation;
   const ids = BACKUP_STATE.read(run.operation).pausedIds;

@@ -43,7 +43,7 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
   const services = [...(holder === undefined ? [] : [holder]), ...users].filter(
     (one) => !isJob(one.spec.mode) && !isPreStartStep(one),
   );
-  // A server with "restart: on-failure" counts as one that can end, but a migration is the likelier case.
+  // Prefer a service that is not one-shot: that is likely a migration, though maybe an "on-failure" server.
   return services.find((service) => !isOneShot(service)) ?? services[0];
 }
 

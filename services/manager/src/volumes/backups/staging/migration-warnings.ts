@@ -4,7 +4,7 @@ import { deepEqual, isJob, minuteOf } from '@skep/objects';
 import { completedRunsOf, hasHoldCode, includesRun, isSkipped, mayReach, oneShotServicesOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
-/** For the one-shot services of the volumes' stack that have run since the `included` runs, in their order. */
+/** Warns, oldest first, of each one-shot service of the volumes' stack that has run since the `included` runs. */
 export function migrationWarnings(
   view: StoreView,
   pins: readonly VolumePin[],
@@ -28,7 +28,10 @@ export function migrationWarnings(
     });
 }
 
-/** When the user should run it again. That runs its present version, whose work the data may already have. */
+/**
+ * The clause that says when the user should run the service again. That would run its present version, whose work the
+ * data may already have.
+ */
 function rerunCondition(view: StoreView, service: Service, included: readonly CompletedRun[]): string {
   const presentRuns = runsOfPresentSpec(view, service);
   const earlier = presentRuns.findLast((run) => includesRun(included, run));
@@ -42,7 +45,7 @@ function rerunCondition(view: StoreView, service: Service, included: readonly Co
     : 'If that is a migration of this data';
 }
 
-/** For a service that is not running. */
+/** Whether a service that is not running has a run pending. */
 function isAboutToRun({ jobStatus, updateStatus }: Service): boolean {
   const run = jobStatus?.runs.at(-1);
   if (run === undefined) return updateStatus?.state === 'updating';

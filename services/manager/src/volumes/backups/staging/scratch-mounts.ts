@@ -40,7 +40,7 @@ export async function isolateMounts(run: OperationRun, service: Service, data: S
   return isolated;
 }
 
-/** Rejects with DockerError while a container has one. */
+/** Removes the temporary volumes that show live folders to the copy. Rejects with DockerError while one is in use. */
 export async function removeViews(run: OperationRun): Promise<void> {
   const { operation, view } = run;
   const { viewed } = STAGING_STATE.read(operation);
@@ -135,7 +135,7 @@ async function createLayer(run: OperationRun, key: string): Promise<{ readonly n
   return { name, path: (await node.inspect(name))?.mountpoint ?? '' };
 }
 
-/** The name of its volume. Undefined if the node cannot mount it. */
+/** Creates an overlay volume, and returns its name. Undefined if the node cannot mount it. */
 async function createOverlay(
   run: OperationRun,
   paths: readonly string[],
@@ -148,7 +148,7 @@ async function createOverlay(
   return (await canMount(run, name)) ? name : undefined;
 }
 
-/** Stored before the volume is created, so that any leader can remove it. */
+/** A name for a temporary volume. It is stored before the volume is created, so that any leader can remove it. */
 async function reserveName(run: OperationRun, key: string): Promise<string> {
   const viewed = [...new Set([...STAGING_STATE.read(run.operation).viewed, key])];
   await run.save({ parameters: STAGING_STATE.write({ viewed }) });

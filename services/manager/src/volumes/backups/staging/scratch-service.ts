@@ -173,7 +173,7 @@ export async function stopScratchService(run: OperationRun): Promise<void> {
   );
 }
 
-/** The copy's log goes with it, so its last lines are quoted. */
+/** The error for a copy that did not start. It quotes the end of the log, which is removed with the copy. */
 async function startFailure(
   run: OperationRun,
   { spec }: Service,

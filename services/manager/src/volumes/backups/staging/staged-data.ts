@@ -153,7 +153,7 @@ async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot,
   );
 }
 
-/** False if it has failed while the server may still have been starting. */
+/** Loads the dump into a new copy of the service. False if that failed while the server may have been starting. */
 async function attemptLoad(
   run: OperationRun,
   restic: Restic,

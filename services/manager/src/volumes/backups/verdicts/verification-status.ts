@@ -50,7 +50,7 @@ function describeNewerRejection(id: string): string {
   );
 }
 
-/** The latest first. */
+/** The IDs of the snapshots that failed a verification, the latest first. */
 function rejectedIdsOf(pin: VolumePin | undefined): readonly string[] {
   const { failedSnapshotId, rejected } = pin?.backup?.verification ?? {};
   return [...(failedSnapshotId === undefined ? [] : [failedSnapshotId]), ...(rejected?.snapshotIds ?? [])];

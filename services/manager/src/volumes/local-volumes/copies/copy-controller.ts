@@ -25,7 +25,7 @@ import { directoryOfVolumes, type RunOnNode, readStamps, writeStamps } from './s
 /** How long a restored cluster waits for nodes that may have a newer copy, if no stamp speaks of one. */
 export const SILENT_NODE_WAIT_MS = 30_000;
 const RETRY_MS = 2_000;
-/** While nothing is left but conflicts, failures and nodes that are away. A node's return ends the wait. */
+/** The retry interval while only conflicts, failures and absent nodes are left. A node's return ends the wait. */
 const SLOW_RETRY_MS = 60_000;
 /** How long nodes are searched for leftovers. The workers of a restored cluster first remove unknown tasks. */
 const SWEEP_MS = 5 * 60_000;
@@ -116,7 +116,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
     );
   }
 
-  /** An engine that hangs can create a staging volume after its operation has cleaned up. */
+  /** Sweeps the target nodes of recent operations: a hanging engine can create a staging volume after the cleanup. */
   private async sweepTargets(signal: AbortSignal): Promise<number | undefined> {
     const { store, pool, clock } = this.dependencies;
     const cleaned = store.view
@@ -131,7 +131,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
     return SLOW_RETRY_MS;
   }
 
-  /** A restored state has never heard of the operations that began after it was saved. */
+  /** Sweeps the leftovers of unknown operations, such as those that began after a restored state was saved. */
   private sweepUnknown(signal: AbortSignal): Promise<void> {
     const { store, pool } = this.dependencies;
     const isUnknown = (id: string): boolean =>
@@ -172,7 +172,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
     });
   }
 
-  /** For a copy that was adopted, or created after a release. */
+  /** Gives an identity to each copy that was adopted, or created after its volume was released. */
   private async identify(engine: NodeEngine, pins: readonly VolumePin[], signal: AbortSignal): Promise<void> {
     const { store, random, clock, logger } = this.dependencies;
     if (pins.length === 0) return;

@@ -76,7 +76,10 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
   );
 }
 
-/** A bind mount cannot follow the volumes. One on a lost node must not block the restore for other services. */
+/**
+ * Why a service cannot follow the volumes because of its bind mount. One on a lost node does not count, since it must
+ * not block the restore for other services.
+ */
 export function hostDataRefusal(view: StoreView, volumes: readonly string[], target?: Node): string | undefined {
   const holders = view.list('node').filter((node) => node.hostData && node.id !== target?.id && !isAway(node));
   for (const { spec } of followersOf(view, volumes)) {
@@ -104,7 +107,7 @@ export function suitabilityRefusal(view: StoreView, volumes: readonly string[], 
   return portRefusal(view, volumes, node);
 }
 
-/** Restores that start at the same time must not part the volumes of one task. */
+/** Refuses a node if another volume of the same task is on its way elsewhere, as in concurrent restores. */
 function companionRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
   for (const name of volumesBoundTogether(view, ...volumes)) {
     const operation = view.get('pin', name)?.operation;

@@ -133,7 +133,7 @@ async function readLabels(run: OperationRun): Promise<readonly Labels[]> {
   return Promise.all(run.operation.volumes.map(labelsOf));
 }
 
-/** The first copy can take hours, in which the reasons to accept the move may have gone. */
+/** Checks the move's conditions again, because the first copy can take hours. */
 function refuseChangedCluster(run: OperationRun): void {
   const { view } = run;
   const { volumes, sourceNodeId, targetNodeId } = run.operation;

@@ -22,7 +22,7 @@ import { judgeInstallation } from './service-verdict.ts';
 import { asideNameOf, checkInstallation, installStaging, isReturnMove, stagedNameOf } from './staging.ts';
 import { resumeUsers, unstoppedNotes } from './volume-users.ts';
 
-/** Stamps are written in the background. This covers a node that answers. */
+/** How long to wait for the stamps, which are written in the background. It is enough for a node that answers. */
 const STAMP_WAIT_MS_MAX = 10_000;
 const GAPS_MAX = 5;
 
@@ -206,7 +206,7 @@ function asideNotes({ view, operation }: OperationRun): readonly string[] {
   });
 }
 
-/** A node that is away may have lost its copy. */
+/** Notes on replaced data that stays on the source node. None if that is away, since it may have lost its copy. */
 function leftBehindNotes(run: OperationRun): readonly string[] {
   const { kind, sourceNodeId, targetNodeId, volumes } = run.operation;
   if (kind !== 'restore' || sourceNodeId === targetNodeId || !run.isReachable(sourceNodeId)) return [];

@@ -141,7 +141,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     const pins = (): VolumePin[] => operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
     for (let attempt = 1; !(await removeLeftovers(run, this.runner)); attempt += 1) {
       await this.dependencies.clock.sleep(CLEANUP_RETRY_MS, leading);
-      // A pin brings this job back. If the volume has been removed meanwhile, only this call knows of the leftovers.
+      // A pin makes this job run again later. If the volume has been removed, only this call knows of the leftovers.
       if (pins().length > 0 || leading.aborted || attempt === UNRECORDED_CLEANUPS_MAX) return;
     }
     await proposeUntilApplied(this.dependencies, leading, () =>

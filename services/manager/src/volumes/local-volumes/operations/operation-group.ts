@@ -23,7 +23,7 @@ export interface OperationRunner {
  */
 export class OperationGroup {
   readonly parts: readonly OperationRun[];
-  /** Stands for all in what they share. */
+  /** The part that represents the group in whatever all parts share. */
   readonly lead: OperationRun;
 
   constructor(parts: readonly OperationRun[]) {

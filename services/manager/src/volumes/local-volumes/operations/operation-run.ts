@@ -13,7 +13,7 @@ import type { EncodedState } from './state-codec.ts';
 
 const BARRIER_DEADLINE_MS = 10_000;
 const POLL_MS = 50;
-/** For a node whose tunnels work to open a new session. */
+/** How long a node whose tunnels still work gets to open a new session. */
 const RETURN_WAIT_MS_MAX = 15_000;
 
 /** What a step can store. `parameters` and `notes` are added to the existing ones. */
@@ -61,7 +61,7 @@ export class OperationRun {
     return this.operationIn(this.view);
   }
 
-  /** Those that have the operation in progress. Throws OperationFailure if there are none. */
+  /** The pins that have the operation in progress. Throws OperationFailure if there are none. */
   get pins(): readonly VolumePin[] {
     const pins = pinsOf(this.view, this.initial);
     if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
@@ -227,7 +227,7 @@ export class OperationRun {
     return holdsUsers === false && after.stoppedAtMs !== undefined ? { ...held, resumedAtMs } : after;
   }
 
-  /** A low weight would prolong the time for which the users are stopped. */
+  /** Ties a helper to the operation. It is urgent while users are stopped, as a low weight would prolong the stop. */
   private owned(spec: OwnHelper): HelperSpec {
     return { isUrgent: holdsUsersSinceMs(this.operation) !== undefined, ...spec, operationId: this.initial.id };
   }

@@ -85,7 +85,7 @@ export function rulesOf(operation: VolumeOperation): PhaseRules {
   return phases[operation.phase] ?? ON_BOTH;
 }
 
-/** Grows as an operation stages its data. From then on, the parts of an operation change their phase together. */
+/** The position of the operation's phase. It orders parts only while they stage data; later they advance together. */
 export function rankOf(operation: VolumeOperation): number {
   return Object.keys(PHASES[kindOf(operation)]).indexOf(operation.phase);
 }

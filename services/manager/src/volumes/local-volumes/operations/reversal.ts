@@ -25,7 +25,7 @@ import {
 } from './staging.ts';
 import { awaitAllStopped, resumeUsers } from './volume-users.ts';
 
-/** A task that ended sooner never came up. */
+/** A task that ran for less than this counts as never having served. */
 const SERVED_MS_MIN = 1_000;
 
 /** How a part ends its reversal. */
@@ -104,7 +104,7 @@ export function withAbandonedSwap(pin: VolumePin, operation: VolumeOperation): V
   );
 }
 
-/** The wait for the users skips a node that is away, which may have returned since. */
+/** Throws if a container on the target node uses the volumes. The wait for users skips a node that was away. */
 async function mustBeUnused(run: OperationRun): Promise<void> {
   const { targetNodeId, volumes } = run.operation;
   const [user] = await run.node(targetNodeId).usersOf(volumes);
@@ -141,7 +141,7 @@ function hasServedOnTarget({ view, operation }: OperationRun['timed']): boolean 
   return tasks.length === 0 || tasks.some(hasServed);
 }
 
-/** Only another move can take the new writes back. The runner starts it. */
+/** Fails the move and asks for a move back, which the runner starts. Only that can return the new writes. */
 async function failForReturnMove(run: OperationRun): Promise<never> {
   const { volumes } = run.operation;
   await run.save({ parameters: MOVE_STATE.write({ before: undefined, returnId: run.context.random.objectId() }) });
@@ -151,7 +151,7 @@ async function failForReturnMove(run: OperationRun): Promise<never> {
   );
 }
 
-/** The source's copy goes back into service, because a program that failed may have damaged the target's. */
+/** Leaves the target's copy as it is and returns to the source's, because a failed program may have damaged it. */
 function leaveWrittenCopy(run: OperationRun): Reversal {
   const { id, sourceNodeId: nodeId } = run.operation;
   const nowMs = run.context.clock.wallTimeMs();

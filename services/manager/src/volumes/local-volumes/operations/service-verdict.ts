@@ -12,9 +12,9 @@ const UNKNOWN = "It is not known whether the volume's services are healthy, beca
 export interface ServiceVerdict {
   /** Sentences about those that are not healthy. Empty if all are. */
   readonly unhealthy: string;
-  /** One of those served before, and has not been changed since. */
+  /** Whether one of the unhealthy services served before, and has not been changed since. */
   readonly isRegression: boolean;
-  /** About those that wait for something else. */
+  /** Sentences about the services that wait for something else. */
   readonly notes: readonly string[];
 }
 
@@ -73,7 +73,7 @@ export async function awaitServices(group: OperationGroup, isMonitored: boolean)
   };
 }
 
-/** A deploy during the stop may have given the volumes to another service. */
+/** The stopped replicas, and those of any service that a deploy has given the volumes to during the stop. */
 function membersNow({ view, operation }: OperationRun): readonly Member[] {
   const stopped = membersStoppedBy(operation);
   const added = membersOf(view, operation.volumes).filter(

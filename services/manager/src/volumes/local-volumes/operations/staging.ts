@@ -84,7 +84,10 @@ export async function installStaging(
   return { setAside, empty: setAside.filter((name) => !hadData(name)) };
 }
 
-/** What a move back replaces is the last data that the service is known to work with, so it can be undone too. */
+/**
+ * Whether this move takes back a failed one. It can be undone too, because it replaces the last data that the service
+ * is known to work with.
+ */
 export function isReturnMove(operation: VolumeOperation): boolean {
   return operation.kind === 'move' && MOVE_STATE.read(operation).isReturn;
 }
@@ -166,7 +169,7 @@ async function runSwap(
   throw new OperationFailure(`Node ${node.name} could not put the data in place: ${stderr}. Check its disk.`);
 }
 
-/** A folder that was deleted is created again. */
+/** The helper's bind mount of a host folder. A folder that was deleted is created again. */
 export function folderBindOf({ path }: HostFolder): HelperBind & { readonly target: string } {
   return { source: path, target: FOLDER_TARGET, isCreated: true };
 }

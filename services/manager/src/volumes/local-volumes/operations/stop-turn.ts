@@ -15,7 +15,7 @@ import { holdsUsersSinceMs } from './phases.ts';
 import { liveTasks, liveTasksOfStack } from './volume-users.ts';
 import { isAway } from '../moves/move-refusals.ts';
 
-/** A running job is then stopped like any other task, if it may start again. For a migration, the operation fails. */
+/** How long a running job is awaited. Then it is stopped if it may start again; a migration fails the operation. */
 const JOB_WAIT_MS_MAX = 10 * 60_000;
 const MIGRATION_WAIT_MS_MAX = 60 * 60_000;
 /** For a replica that is down for a reason other than an operation. */
@@ -25,10 +25,10 @@ const NODE_WAIT_MS_MAX = 5_000;
 const TURN_WAIT_MS_MAX = 6 * 3_600_000;
 const POLL_MS = 250;
 
-/** By store. Two operations must not both find that it is their turn. */
+/** A mutex for each store, so that two operations cannot both find that it is their turn. */
 const DECISIONS = new WeakMap<object, Permits>();
 
-/** A stop could cost a service its quorum, or the stopped task could not start again. A pause does neither. */
+/** Thrown if a stop could cost a service its quorum, or its task could not start again. A pause does neither. */
 export class UnsafeStop extends OperationFailure {}
 
 /** What becomes of a part's users. */
@@ -119,7 +119,10 @@ function findObstacles(run: OperationRun, how: Interrupt | undefined): readonly 
   return [...migrations, ...jobs, ...others, ...(peer === undefined ? [] : [peerObstacle(peer)]), ...restarts];
 }
 
-/** A node that is paused or has a fault keeps its tasks, but takes no new ones. An update may also exclude it. */
+/**
+ * An obstacle for each running task that could not start again on its node. A node that is paused or has a fault keeps
+ * its tasks, but takes no new ones. An update may also exclude the node.
+ */
 function restartObstacles({ view, operation }: OperationRun): readonly Obstacle[] {
   return liveTasks(view, operation.volumes, operation.sourceNodeId).flatMap((task) => {
     const spec = view.get('service', task.serviceId)?.spec.task;
@@ -131,7 +134,7 @@ function restartObstacles({ view, operation }: OperationRun): readonly Obstacle[
   });
 }
 
-/** The members of a cluster are replicas of one service, or services of one stack. */
+/** The groups that use the volumes. A group is what may form a quorum: a service's replicas, or a stack's services. */
 function groupsOf(view: StoreView, volumes: readonly string[]): ReadonlySet<string> {
   return new Set(volumes.flatMap((name) => servicesMounting(view, name)).map(({ service }) => groupOf(service)));
 }
@@ -153,7 +156,10 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
   return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
 }
 
-/** Only a restore ends work that may not start again. Only a job is certain to end, and so worth a wait. */
+/**
+ * What a running job or run-once service means for the stop. Only a restore ends work that may not start again. Only a
+ * job is certain to end, and so worth a wait.
+ */
 function workObstacle({ view, operation }: OperationRun, service: Service, how: Interrupt): Obstacle | undefined {
   const { name } = service.spec.annotations;
   const mayRepeat = !isUnrepeatable(service, view.list('service'));

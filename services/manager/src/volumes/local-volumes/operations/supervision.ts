@@ -43,7 +43,7 @@ export async function attemptOperation(group: OperationGroup, runner: OperationR
   }
 }
 
-/** `watchOperation` limits this wait. */
+/** Waits until every part has the nodes that it needs. `watchOperation` limits this wait. */
 async function awaitNodes(group: OperationGroup, runner: OperationRunner): Promise<void> {
   const hasNodes = (run: OperationRun): boolean => run.findAbsentNode() === undefined;
   // What the last leader has paused on one node must not wait for another.

@@ -114,7 +114,7 @@ export function unstoppedNotes({ view, operation }: OperationRun): readonly stri
   ];
 }
 
-/** A restore does not read the data that it replaces, and must work without that node. */
+/** The nodes whose users must stop. A restore skips an absent node that it does not need: it reads no old data. */
 function nodesWithUsers(run: OperationRun): readonly string[] {
   const { operation } = run;
   const isSkipped = (id: string): boolean =>
@@ -134,7 +134,7 @@ async function standaloneOn(
   return users;
 }
 
-/** They are recorded first, so that the next leader can start them. */
+/** Stops standalone containers. They are recorded first, so that the next leader can start them. */
 async function stopContainers(run: OperationRun, users: readonly VolumeUser[]): Promise<void> {
   if (users.length === 0) return;
   const { sourceNodeId, stoppedContainerIds } = run.operation;
