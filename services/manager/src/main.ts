@@ -21,9 +21,9 @@ import { ManagerMetrics } from './monitoring/metrics/manager-metrics.ts';
 import { watchOwnCertificate } from './monitoring/metrics/own-certificate.ts';
 import { PRODUCT_VERSION } from './version.ts';
 
-/** Beyond this a process that was told to end is stuck, and whoever told it would kill it. */
+/** A process that has not stopped after this long is stuck, and exits before its supervisor would kill it. */
 const STOP_TIMEOUT_MS = 10_000;
-/** The default, which is also the usual port of the Docker Engine's own metrics. */
+/** The default metrics port, which is also the usual port of the Docker Engine's own metrics. */
 const SHARED_METRICS_PORT = 9323;
 
 async function run(settings: ManagerSettings): Promise<void> {
@@ -65,7 +65,7 @@ async function run(settings: ManagerSettings): Promise<void> {
   const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health }).catch(
     (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE' || !settings.metricsAddress.endsWith(`:${SHARED_METRICS_PORT}`)) throw error;
-      // It is not tried again: an engine that restarts must find its port free.
+      // The port is not tried again, because an engine that restarts must find it free.
       const remedy =
         "Set the manager's SKEP_METRICS_ADDRESS to a free port. After a reboot it may take this one first.";
       logger.error('metrics-not-served', { error, remedy });
@@ -91,7 +91,7 @@ async function run(settings: ManagerSettings): Promise<void> {
 }
 
 const args = process.argv.slice(2);
-// The unit passes no arguments. Whoever mistypes one sees the error, and may mean another socket.
+// The systemd unit passes no arguments. A user who mistypes one sees the error, and may mean another socket.
 let socketPath = args.length === 0 ? socketOfEnvironment(process.env) : undefined;
 try {
   const settings = parseSettings(args, process.env);

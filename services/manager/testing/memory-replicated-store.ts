@@ -52,12 +52,12 @@ export class MemoryReplicatedStore implements ReplicatedStore {
     return outcome.commit;
   }
 
-  /** The next proposal fails so, and nothing is proposed. */
+  /** Makes the next proposal fail with this error, without proposing anything. */
   failNextProposal(error: ReplicationError): void {
     this.proposeFailures.push(error);
   }
 
-  /** Every read barrier fails so, until it is called with undefined. */
+  /** Makes every read barrier fail with this error, until it is called with undefined. */
   failBarriers(error: ReplicationError | undefined): void {
     this.barrierFailure = error;
   }
@@ -130,7 +130,7 @@ export class MemoryReplicatedStore implements ReplicatedStore {
     return { term: this.present.term, commitIndex: versionIndex, appliedIndex: versionIndex };
   }
 
-  /** Takes the text of the log, as for real: what does not survive it must not survive here. */
+  /** Applies the log's text form, as a real store does, so that whatever encoding loses is lost here too. */
   private applyNow(text: string): ApplyOutcome {
     const outcome = this.view.apply(this.view.versionIndex + 1, decodeTransaction(text));
     if (outcome.kind === 'applied') for (const listener of [...this.listeners]) listener(outcome.commit);

@@ -14,7 +14,7 @@ import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../state/reconcil
 import { proposeUntilApplied } from '../state/reconcile/propose-changes.ts';
 import { awaitsProbe } from './encryption-stage.ts';
 
-/** Traffic may be lost all this time. */
+/** How long the probes of one step may take. It is short, because traffic may be lost all this time. */
 const PROOF_DEADLINE_MS = 25_000;
 const PROBE_MS = 3_000;
 const RETRY_MS = 250;

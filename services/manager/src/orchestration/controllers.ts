@@ -46,8 +46,8 @@ export function createControllers(dependencies: ControllerDependencies): readonl
 }
 
 /**
- * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be created again for
- * each store: some remember what they have seen of it. Only the real store has a `leader`.
+ * The decisions that depend only on the store's objects, and so can run on a copy in a dry run. Create them anew for
+ * each store, because some cache what they have seen. Only the real store has a `leader`.
  */
 export function createDecisions(newId: () => string, leader: LeaderKnowledge = {}): readonly KeyedDecision[] {
   return [
@@ -154,7 +154,10 @@ function mayHaveData({ container }: TaskSpec): boolean {
   return container.mounts.some((mount) => isLocalVolume(mount) || (mount.type === 'bind' && !mount.readOnly));
 }
 
-/** By service and node: reading all tasks for each node that registers would keep a new leader busy. */
+/**
+ * Decides on the tasks of removed services and lost nodes. A key is a service's or a node's ID, because reading all
+ * tasks for each node that registers would keep a new leader busy.
+ */
 function orphanReaper({ timeline }: LeaderKnowledge): KeyedDecision {
   return {
     name: 'orphan-keeper',
@@ -174,7 +177,7 @@ function leavesTasksBehind(event: ChangeEvent): boolean {
   return event.object.status.state === 'down' && event.previous.status.state !== 'down';
 }
 
-/** Its service may have let the node keep the task for ever; an order to stop ends that. */
+/** Whether a task on a down node has a new desired state. An order to stop ends even an unlimited stay on the node. */
 function isOrderedOnDownNode(event: EventOf<'task'>, view: StoreView): boolean {
   const { object } = event;
   if (event.action !== 'updated' || event.previous.desiredState === object.desiredState) return false;
@@ -191,7 +194,7 @@ function managerRoles(store: ReplicatedStore): KeyedDecision {
   return { ...decision, followsMembers: true };
 }
 
-/** Members say what they support in the raft configuration. */
+/** Raises the cluster's feature level to what all members announce in the Raft configuration. */
 function featureLevel(store: ReplicatedStore): KeyedDecision {
   const decision = wholeView(
     'feature-level',
@@ -218,7 +221,7 @@ function stateChanged(event: EventOf<'task'>): boolean {
   );
 }
 
-/** False for changes that leave its tasks where they are: whether it has a session, which part it has in consensus. */
+/** Whether a node's change can affect its tasks. A change of only its session or its Raft membership cannot. */
 function nodeMattersToTasks(event: EventOf<'node'>): boolean {
   if (event.action !== 'updated') return true;
   const { object, previous } = event;
@@ -234,8 +237,8 @@ function nodeMattersToTasks(event: EventOf<'node'>): boolean {
 }
 
 /**
- * Whether tasks may be on the node that is described as before. A node tells of much else (volumes, routes, keys), and
- * each global service looks at all nodes when one changes.
+ * Whether two descriptions of a node agree in all that affects its tasks. A node reports much else (volumes, routes,
+ * keys), and each global service looks at all nodes when one changes.
  */
 function sameForTasks(after: NodeDescription | undefined, before: NodeDescription | undefined): boolean {
   if (after === before) return true;

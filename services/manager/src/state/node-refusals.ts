@@ -50,7 +50,7 @@ export class NodeRefusals {
     const node = store.view.get('node', nodeId);
     if (node === undefined || writing.has(nodeId)) return;
     const { status, description, meta } = node;
-    // The caller is a copy of the machine, such as an old disk image.
+    // Record nothing if the caller is only a copy of the machine, such as an old disk image.
     if (status.state === 'ready' || certificateUntilMs < (description?.certificateExpiresAtMs ?? 0)) return;
     const isRecent = Math.abs(clock.wallTimeMs() - meta.updatedAtMs) < REPLACE_AFTER_MS;
     if (status.refusal !== undefined && (isRecent || deepEqual(status.refusal, refusal))) return;

@@ -7,9 +7,9 @@ import { deepEqual, isOneOff, serviceFilesOf, sharingBetween, stackOfSpec } from
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
-/** What can be compressed in one step of the event loop. */
+/** The most JSON that can be compressed in one step of the event loop. */
 const JSON_LENGTH_MAX = 8 * 1024 * 1024;
-/** Two revisions fit in one transaction. */
+/** The limit on a revision's stored content, so that two revisions fit in one transaction. */
 const STORED_LENGTH_MAX = 600 * 1024;
 const DIGEST_LENGTH = 16;
 
@@ -78,7 +78,7 @@ export function contentOf({ content }: Pick<StackRevision, 'content'>): Revision
   return JSON.parse(gunzipSync(Buffer.from(content, 'base64')).toString()) as RevisionContent;
 }
 
-/** A stack that is removed and deployed again reuses its revisions' numbers. This tells such revisions apart. */
+/** A hash of the content. It tells apart revisions of one number, as when a stack is removed and deployed again. */
 export function revisionDigestOf({ content }: StackRevision): string {
   return hash('sha256', content).slice(0, DIGEST_LENGTH);
 }

@@ -70,7 +70,7 @@ export function taskCounts(view: StoreView, service: Service): ServiceStatus {
   let counts = COUNTS.get(tasks);
   if (counts?.downKey !== downKey) {
     const desired = tasks.filter((task) => task.desiredState === 'running');
-    // Stranded tasks are missed only if there are no others.
+    // Stranded tasks count as desired only if there are no others.
     const desiredCount = desired.filter(({ stranded }) => stranded !== true).length || desired.length;
     counts = { desired: desiredCount, running: desired.filter((task) => isUp(view, task)).length, downKey };
     COUNTS.set(tasks, counts);

@@ -7,7 +7,7 @@ import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/recon
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { signingRootOf } from './trust.ts';
 
-/** Also the least time that managers have to move their connections before the old root is refused. */
+/** The pause between steps, and so the least time that managers have to reconnect before the old root is refused. */
 const STEP_PERIOD_MS = 500;
 
 /** Makes the successor of the cluster's root. Nothing is stored yet. */
@@ -67,7 +67,10 @@ export class RootRotator extends KeyedJobs<RootRotatorDependencies> {
     return finishRotation(rootCa, rotation, { worker: newToken(), manager: newToken() });
   }
 
-  /** The first release made roots that allow one certificate between root and leaf, which is one rotation. */
+  /**
+   * Adds a bundle certificate to a root that limits its path length; undefined if none is needed. The first release
+   * made roots that allow one certificate between root and leaf, which is enough for only one rotation.
+   */
   private async withBundleCertificate(cluster: Cluster): Promise<RootCa | undefined> {
     const { rootCa } = cluster;
     if (rootCa.bundleCertificate !== undefined || rootCa.certificate === this.unlimitedRoot) return undefined;

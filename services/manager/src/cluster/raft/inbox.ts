@@ -30,7 +30,7 @@ export class Inbox {
     this.pace = pace;
   }
 
-  /** All or nothing, so that their order is kept. */
+  /** Queues all of the messages or none, so that their order is kept. */
   pushMessages(messages: readonly Message[]): boolean {
     if (this.messages.length + messages.length > INBOX_MESSAGES_MAX) return false;
     for (const message of messages) this.messages.push(message);
@@ -55,7 +55,7 @@ export class Inbox {
     this.notify();
   }
 
-  /** Resolves once something is there, in a later turn of the event loop. For the one loop. */
+  /** Resolves once there is work, in a later turn of the event loop. Only the Raft loop may call it. */
   wait(): Promise<void> {
     return new Promise((ring) => {
       if (this.isRung) this.ringSoon(ring);
@@ -77,7 +77,7 @@ export class Inbox {
     return events;
   }
 
-  /** Since the loop last took any: many only when the disk holds it up. */
+  /** The ticks since the loop last took any. There are many only when the disk holds the loop up. */
   get ticksWaiting(): number {
     return this.ticks;
   }

@@ -1,29 +1,27 @@
 /**
- * The driver's bounds. What waits is bounded in number and bytes, so that overload shows as an error and not as memory.
+ * The driver's limits. Queues are bounded in number and bytes, so that overload causes errors and not memory growth.
  */
 
-/** With 10 to 20 ticks for an election: 1 to 2 s without a leader when nothing tells sooner that it is gone. */
+/** An election starts after 10 to 20 ticks, so a leader that just falls silent is replaced after 1 to 2 s. */
 export const TICK_PERIOD_MS = 100;
 export const ELECTION_TIMEOUT_TICKS = 10;
 export const HEARTBEAT_TICKS = 1;
 /**
- * A leader whose disk holds its loop up for so long steps down. All others have given it up by then; sooner, some may
- * still follow it when it goes on. Workers have several seconds to find the next leader.
+ * A leader whose disk blocks its loop for this long steps down. By then all others have given it up; any sooner, some
+ * might still follow it when it resumes. Workers have several seconds to find the next leader.
  */
 export const STEP_DOWN_TICKS = 2 * ELECTION_TIMEOUT_TICKS;
-/**
- * After a stall, more ticks than this are not made up for: what was missed was this process's fault, not the leader's.
- */
+/** The most ticks that are made up for after a stall. The missed time was this process's fault, not the leader's. */
 export const TICKS_WAITING_MAX = 3;
-/** The ticks that an idle member takes at once, and so between an idle leader's heartbeats. At most the above. */
+/** The ticks that an idle member takes at once, and an idle leader between heartbeats. At most TICKS_WAITING_MAX. */
 export const QUIET_TICKS = 3;
 
-/** Messages of other members that wait for the loop. Raft repeats what is dropped beyond. */
+/** The most messages from other members that wait for the loop. Further ones are dropped, and Raft resends them. */
 export const INBOX_MESSAGES_MAX = 8192;
 
 /**
- * Until followers are told of what was committed, if no entries have by then. Followers only show what is committed,
- * and whoever reads from them with certainty makes the leader tell at once.
+ * How long the leader waits for new entries to carry the commit index to followers before it sends that alone.
+ * Followers only show what is committed, and a linearizable read on one makes the leader send it at once.
  */
 export const COMMIT_NOTICE_DELAY_MS = 5;
 
@@ -31,7 +29,7 @@ export const COMMIT_NOTICE_DELAY_MS = 5;
 export const PROPOSALS_MAX = 8192;
 export const PROPOSAL_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Read barriers that wait, and rounds of them that are out at once. */
+/** The most read barriers that may wait, and the most rounds of them that may be in flight. */
 export const READ_BARRIERS_MAX = 8192;
 export const READ_ROUNDS_MAX = 16;
 /** A read round without an answer is asked again: its message or its leader was lost. */
@@ -69,7 +67,7 @@ export const CATCH_UP_BYTES_MAX = 256 * 1024 * 1024;
  * set for SNAPSHOT_BYTES, and what is not committed yet.
  */
 export const LOG_BYTES_MAX = 768 * 1024 * 1024;
-/** Of a snapshot that arrives. It goes to the disk; what it becomes in memory is some millions of objects. */
+/** The largest snapshot that is accepted. It is written to disk, and in memory would be some millions of objects. */
 export const RECEIVED_SNAPSHOT_BYTES_MAX = 8 * 1024 * 1024 * 1024;
 /**
  * How long a follower that is sent a snapshot may take nothing more of it, or have all of it and not answer. The whole

@@ -63,7 +63,7 @@ export class RaftLoop {
   readonly snapshots: Snapshots;
   readonly errors: ReplicationErrors;
   private readonly options: RaftNodeOptions;
-  /** The highest that this program supports. */
+  /** The highest feature level that this program supports. */
   private readonly featureLevel: number;
   private readonly observer: RaftObserver;
   private readonly member: RecoveredMember;
@@ -234,7 +234,7 @@ export class RaftLoop {
   private takeInbox(): void {
     const { raw } = this;
     for (const message of this.inbox.takeMessages()) {
-      // What does not fit into memory is as good as lost: the leader sends it again.
+      // Entries that do not fit into memory are dropped like a lost message: the leader sends them again.
       if (this.hasRoom || message.kind !== 'append' || message.entries.length === 0) raw.step(message);
     }
     for (const event of this.inbox.takeEvents()) this.handleEvent(event);
@@ -242,7 +242,7 @@ export class RaftLoop {
       raw.tick();
       this.quorum.tick(this.members());
       this.reads.tick();
-      // Without a quorum a read is past hope, however patient its caller.
+      // Without a quorum no read can be confirmed, so all fail now, whatever their deadlines.
       if (this.leadership().isQuorumLost) this.reads.expire(Infinity, () => this.errors.unconfirmedRead());
       this.maybeLeadAlone();
       this.maintainMembers();
@@ -290,14 +290,14 @@ export class RaftLoop {
     }
   }
 
-  /** What comes before the disk, in the order that the type of a Ready documents. */
+  /** The part of a Ready that comes before the disk write, in the order that the Ready type documents. */
   private beginReady(ready: Ready): void {
     this.noteState(ready);
     // These promise nothing that must be on disk first (thesis 10.2.1: a leader writes while its followers do).
     this.send(ready.messages);
   }
 
-  /** What comes after it. */
+  /** The part of a Ready that comes after the disk write. */
   private finishReady(ready: Ready): void {
     if (ready.entries.length > 0) this.introduceMembers(ready.entries);
     this.send(ready.messagesAfterDurable);
@@ -331,7 +331,7 @@ export class RaftLoop {
     if (plain.length > 0) this.transport.send(plain);
   }
 
-  /** A change of members counts from here on: who is new must be reached, or it could never be committed. */
+  /** A membership change takes effect when it is appended: a new member must be reachable, or it might never commit. */
   private introduceMembers(entries: readonly Entry[]): void {
     const newcomers = newcomersIn(entries);
     if (newcomers.length === 0) return;
@@ -426,7 +426,7 @@ function coreConfig(options: RaftNodeOptions, id: RaftId): RaftConfig {
     maxEntriesBytesPerAppend: ENTRIES_BYTES_PER_APPEND,
     maxInflightAppends: INFLIGHT_APPENDS_MAX,
     maxInflightBytes: INFLIGHT_BYTES_MAX,
-    // Not the bound that callers meet: Proposals refuses before, also counting what the core has not seen yet.
+    // Callers never meet this limit: Proposals refuses earlier, and also counts what the core has not seen yet.
     maxUncommittedBytes: 2 * PROPOSAL_BYTES_MAX,
     maxCommittedBytesPerReady: COMMITTED_BYTES_PER_READY,
     // See CommitNotices.

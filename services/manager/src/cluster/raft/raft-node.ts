@@ -182,7 +182,7 @@ export class RaftNode implements ReplicatedStore, Runnable {
     return { term, commitIndex: commit, appliedIndex: this.loop.state.index };
   }
 
-  /** Everything that is applied here, of one index; cheap, and undisturbed by what is applied later. */
+  /** Captures the applied state as of one log index. It is cheap, and unaffected by what is applied later. */
   captureState(): { readonly meta: SnapshotMeta; readonly state: CapturedState } {
     return this.loop.state.capture();
   }
@@ -252,7 +252,7 @@ export class RaftNode implements ReplicatedStore, Runnable {
     }
   }
 
-  /** Whoever waits is told at the deadline, whatever the loop itself may be waiting for. */
+  /** Rejects the waiting calls whose deadlines have passed, even while the loop itself is blocked. */
   private expireWaiting(): void {
     const { proposals, reads, errors } = this.loop;
     const nowMs = this.options.clock.monotonicMs();
@@ -261,8 +261,8 @@ export class RaftNode implements ReplicatedStore, Runnable {
   }
 
   /**
-   * A leader whose disk hangs sends no heartbeats, so the others elect another. It must not go on beside that one, of
-   * which it can't hear before the disk goes on.
+   * A leader whose disk hangs sends no heartbeats, so the others elect another. It steps down, because it cannot hear
+   * of that new leader until the disk responds again.
    */
   private maybeStepDown(): void {
     const { loop } = this;

@@ -18,7 +18,7 @@ interface Round {
  * may only learn a later index, which is as good.
  */
 export class ReadBarriers {
-  /** Told apart from those of an earlier run of this member, whose answers may still be under way. */
+  /** Distinguishes this run's rounds from those of an earlier run of this member, whose answers may still arrive. */
   private readonly runName: string;
   private gathered: Barrier[] = [];
   private readonly rounds = new Map<string, Round>();
@@ -47,7 +47,7 @@ export class ReadBarriers {
     return this.gathered.length > 0;
   }
 
-  /** Asks for what has gathered. Without a leader it stays and is asked again with the next tick. */
+  /** Asks for a read index for the gathered barriers. Without a leader they stay, and the next tick asks again. */
   submit(raw: RawNode): void {
     if (this.gathered.length === 0 || this.rounds.size >= READ_ROUNDS_MAX) return;
     this.lastRound += 1;
@@ -87,7 +87,7 @@ export class ReadBarriers {
     }
   }
 
-  /** Keeps the deadlines, wherever a barrier is on its way. */
+  /** Rejects the barriers whose deadlines have passed, at whichever stage they are. */
   expire(nowMs: number, expired: () => ReplicationError): void {
     if (this.count === 0) return;
     const keep = (barrier: Barrier): boolean => {

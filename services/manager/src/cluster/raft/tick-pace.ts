@@ -10,7 +10,7 @@ import { QUIET_TICKS } from './limits.ts';
 export class TickPace {
   private readonly clock: Clock;
   private readonly periodMs: number;
-  /** Since the last tick. */
+  /** The members that were heard from since the last tick. */
   private readonly heardIds = new Set<RaftId>();
   private hasWorked = false;
   /** Ends a quiet wait. */

@@ -11,7 +11,7 @@ import { withEndedOperation } from '../../volumes/local-volumes/operations/opera
  */
 export const SKIPPED_INDEXES = 1_000_000;
 
-/** Where such a cluster goes on. */
+/** The log index at which a recovered cluster continues. */
 export function nextIndex(lastIndex: LogIndex): LogIndex {
   return lastIndex + SKIPPED_INDEXES;
 }
@@ -49,7 +49,7 @@ export function adoptBackup(
   return formerManagers.map(({ id }) => id);
 }
 
-/** An operation that was running has long ended. Continuing it would replace newer data with older. */
+/** Ends the pin's operation as failed. It has long ended, and continuing it would replace newer data with older. */
 function withoutOperation(pin: VolumePin, nowMs: number): VolumePin {
   if (pin.operation === undefined) return pin;
   const error = "The cluster's state was saved while it ran, and has been restored since, so its outcome is unknown.";

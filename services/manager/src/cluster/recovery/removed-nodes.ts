@@ -4,7 +4,7 @@ import { type Change, FeatureLevelError, featureLevelOf, removalOf, type StoreVi
 import { joinChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 
-/** Keeps the record at about 25 KB of the cluster's object. */
+/** The most removed nodes that the cluster object records, which takes about 25 KB. */
 const RECORDED_REMOVALS_MAX = 1_000;
 
 /** What a call relies on: that a node is in the cluster, with at least this role. */

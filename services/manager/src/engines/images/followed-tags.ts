@@ -72,7 +72,7 @@ function isPinnedByFile(view: StoreView, stack: string | undefined, image: strin
   return false;
 }
 
-/** An image stays outdated while its registry does not answer, but none stays current. */
+/** Whether the image is current. While its registry is silent, an outdated one stays so, and others are unknown. */
 export function freshnessOf(view: StoreView, { tag, digest }: Follower): Freshness {
   const check = view.get('tag', tag);
   const sinceAtMs = check?.outdated.find((one) => one.digest === digest)?.sinceAtMs;
@@ -90,7 +90,7 @@ export function whyHeld({ service }: Follower, image: string, fellows: readonly 
   return hasFailed ? 'The newer image was rolled back.' : undefined;
 }
 
-/** Those that are not known to be current. */
+/** Describes the followers whose images are not known to be current. */
 export function toImageUpdates(view: StoreView, followers: readonly Follower[]): readonly ImageUpdate[] {
   const byStack = Map.groupBy(followers, ({ stack }) => stack);
   return followers.flatMap((follower): ImageUpdate | readonly [] => {
@@ -109,7 +109,7 @@ function runsOtherImage(view: StoreView, { id, spec }: Service): boolean {
     .some((task) => task.status.state === 'running' && task.spec.container.image !== spec.task.container.image);
 }
 
-/** Those whose tag could not be checked, and that are not already known to be outdated. */
+/** The followers whose tag could not be checked, and that are not already known to be outdated. */
 export function uncheckedFollowersOf(view: StoreView): readonly Follower[] {
   if (view.list('tag').every(({ error }) => error === '')) return [];
   return followersOf(view).filter(

@@ -34,7 +34,7 @@ export interface RelayRequest {
 /** What has passed through this manager. */
 interface Flow {
   sizeBytes: number;
-  /** Once the source has sent everything, it may fail. */
+  /** Whether the source has sent everything. From then on, its failure does not matter. */
   isSent: boolean;
 }
 
@@ -85,7 +85,7 @@ async function sendLayers({ dial }: RelayDependencies, request: RelayRequest, fl
   return relayed;
 }
 
-/** For a disk without room for the layers. */
+/** Pipes the whole archive from engine to engine, for when a disk has no room for the layers. */
 async function sendWhole({ sourceId, source, target, signal, onProgress }: RelayRequest, flow: Flow): Promise<string> {
   flow.isSent = false;
   const body = new Transform({

@@ -13,11 +13,14 @@ import { computeImageUses, type ImageUse, ownImageIdOf } from './running-images.
 import { type Candidate, computeRoom, COPIES_MIN, isDeploying, needsCopyOn, rankCandidates } from './spare-copies.ts';
 
 const PERIOD_MS = 2_000;
-/** How soon a copy that was deleted on an engine is missed. */
+/** How soon the deletion of a copy on an engine is noticed. */
 const CHECK_PERIOD_MS = 60_000;
-/** A deploy that is stuck must not leave its images alone for good. */
+/** How long copying waits for a deploy, so that a stuck one does not leave its images on one node for good. */
 const DEPLOY_WAIT_MS_MAX = 5 * 60_000;
-/** Longer than a worker's restart, and than it takes for a change on a disk to reach the leader. */
+/**
+ * How long copies must be lacking before that counts. Longer than a worker's restart, and than it takes for a change on
+ * a disk to reach the leader.
+ */
 const SETTLE_MS = 60_000;
 const RETRY_MS_MAX = 10 * 60_000;
 const LIST_DEADLINE_MS = 60_000;
@@ -54,7 +57,7 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
   /** By image ID. */
   private readonly watches = new Map<string, Watch>();
   private nodesKey = '';
-  /** Those that the nodes' reports of their disks may not include yet. */
+  /** The copies that the nodes' reports of their disks may not include yet. */
   private recentCopies: { readonly nodeId: string; readonly sizeBytes: number; readonly atMs: number }[] = [];
 
   constructor(dependencies: ImageReplicatorDependencies) {
@@ -220,7 +223,7 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
     };
   }
 
-  /** From the list, because an inspection in the containerd store gives only the compressed size. */
+  /** The image's size, from the image list: an inspection in the containerd store gives only the compressed size. */
   private async measure(imageId: string, holder: Node, within: AbortSignal): Promise<number | undefined> {
     const signal = AbortSignal.any([within, timeoutSignal(LIST_DEADLINE_MS)]);
     try {

@@ -13,7 +13,7 @@ export function imageReferencesOf(services: readonly Service[], revisions: reado
   return new Set([...services.flatMap(referencesOf), ...revisions.flatMap(({ images }) => images)]);
 }
 
-/** Former versions are costly to rebuild, and ImageKeeper asks every few seconds. */
+/** A cache, because former versions are costly to rebuild, and ImageKeeper asks every few seconds. */
 const REFERENCES = new WeakMap<Service, readonly string[]>();
 
 function referencesOf(service: Service): readonly string[] {
@@ -26,7 +26,7 @@ function referencesOf(service: Service): readonly string[] {
   return references;
 }
 
-/** The IDs of the built and loaded images among those. */
+/** The IDs of the built and loaded images that services and revisions refer to. */
 export function neededImageIds(view: StoreView): ReadonlySet<string> {
   const ids = [...imageReferencesOf(view.list('service'), view.list('revision'))].flatMap((reference) => {
     if (isImageId(reference)) return [reference];

@@ -33,7 +33,7 @@ export function computeReplacedNames(view: StoreView): readonly ImageName[] {
   });
 }
 
-/** Former versions are costly to rebuild. */
+/** Caches `formerImagesOf`, because former versions are costly to rebuild. */
 const FORMER_IMAGES = new WeakMap<Service, readonly ContainerSpec[]>();
 
 /**

@@ -18,7 +18,7 @@ export interface EnginePoolDependencies {
   readonly selfNodeId: string;
   /** The nodes in this manager's replica of the store. */
   readonly nodes: () => readonly Node[];
-  /** Without it, `nodes` is taken to be current. */
+  /** Lets the replica catch up with nodes that have just arrived. Without it, `nodes` is taken to be current. */
   readonly arrivals?: Pick<NodeArrivals, 'catchUp'>;
   readonly dial: (target: TunnelTarget, signal: AbortSignal) => Promise<Duplex>;
 }

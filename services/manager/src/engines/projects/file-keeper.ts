@@ -18,7 +18,7 @@ export interface FileKeeperDependencies extends LoopDependencies {
 export class FileKeeper extends KeyedJobs<FileKeeperDependencies> {
   readonly name = 'file-keeper';
   private visit = { nodes: '', dueAtMs: 0 };
-  /** Former versions and revisions are costly to unpack. */
+  /** A cache of the sent files that each refers to, because former versions and revisions are costly to unpack. */
   private readonly known = new WeakMap<Service | StackRevision, readonly SentFilesKey[]>();
 
   constructor(dependencies: FileKeeperDependencies) {

@@ -238,7 +238,7 @@ function toArchivedChange(event: ChangeEvent, store: ReplicatedStore): ArchivedC
   return isAlike ? archived : { ...archived, previous: presentObject(withoutVersions(before), store)?.object };
 }
 
-/** A previous object is only for selecting events, and former versions are most of a service. */
+/** Drops a service's history, which is most of its size. A previous object is only needed for selecting events. */
 function withoutVersions(stored: StoredObject): StoredObject {
   if (stored.kind !== 'service') return stored;
   const { history: _, ...object } = stored.object;

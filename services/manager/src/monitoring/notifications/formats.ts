@@ -2,11 +2,11 @@ import type { Cluster, Notification, Receiver } from '@skep/contracts';
 
 /** Below Slack's 4,000 characters, Discord's 2,000 characters and ntfy's 4,096 bytes. */
 const TEXT_BYTES_MAX = { json: 3_800, slack: 3_800, discord: 1_900, ntfy: 3_800 } as const;
-/** So that the three lines of one problem always fit. */
+/** Lines are cut to this length, so that the three lines of one problem always fit. */
 const LINE_BYTES_MAX = 500;
 const EFFECTS_SHOWN_MAX = 5;
 const DISCORD_SUPPRESS_EMBEDS = 4;
-/** The names under which a URL can set these. A header would override them. */
+/** The query parameters with which an ntfy URL can set the title and the priority. A header would override them. */
 const NTFY_PARAMETERS = {
   title: ['x-title', 'title', 't'],
   priority: ['x-priority', 'priority', 'prio', 'p'],

@@ -58,7 +58,7 @@ export class Notifier extends KeyedJobs<NotifierDependencies> {
     for (const { id, format } of store.view.list('receiver')) {
       if (format !== 'heartbeat') {
         known ??= this.readFacts();
-        // News of its own failure could only arrive when it is no longer true.
+        // Leave out a receiver's own failure: that message could only arrive when it is no longer true.
         const facts = { ...known, problems: known.problems.filter((problem) => !isAboutReceiver(problem, id)) };
         await this.update(id, signal, (receiver) => {
           const sightings = computeSightings(this.sightings.get(id) ?? NO_SIGHTINGS, receiver, facts);

@@ -6,7 +6,7 @@ import { type NewsItem, newsFor } from './news.ts';
 const OUTBOX_MAX = 20;
 const LISTED_MAX = 20;
 const TEXT_LENGTH_MAX = 400;
-/** Together, a message is tried for about four hours. */
+/** With the pauses between attempts, a message is tried for about four hours. */
 const ATTEMPTS_MAX = 30;
 const RETRY_FIRST_MS = 5_000;
 const RETRY_MAX_MS = 10 * 60_000;
@@ -47,7 +47,7 @@ export function withReport(receiver: Receiver, report: Report, id: string, nowMs
   return withMessage({ ...receiver, reported, ended }, toNotification(report, id, nowMs));
 }
 
-/** The same for news. */
+/** As `withReport`, for news. */
 export function withNews(receiver: Receiver, news: readonly NewsItem[], id: string, nowMs: number): Receiver {
   const { lines, ids } = newsFor(receiver, news);
   const { told: _, ...untold } = receiver;

@@ -26,7 +26,7 @@ import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volum
 import { nodeDownId, subjectOfOperation, toProblem } from './problem.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** A certificate is renewed at two thirds of its life. With a sixth left, or this, that has not happened. */
+/** Certificates are renewed at two thirds of their life. One is overdue with less than both a sixth and this left. */
 const EXPIRY_WARNING_MAX_MS = 14 * DAY_MS;
 /** A stop for a backup, a move or a restore that lasts longer is an outage. */
 const STOP_WARNING_MS = 60_000;
@@ -159,7 +159,7 @@ function doubtProblems({ id, stack = '', doubt }: VolumePin): readonly Problem[]
   return [toProblem({ ...about, key: 'doubt', title, reason: doubt.conflict, command })];
 }
 
-/** Of the parts of a stack's operation, one on a node that is down holds up the others. */
+/** One problem per operation that stops services too long. A part on a down node holds up the rest, so it is named. */
 function stopProblems(view: StoreView, nowMs: number): readonly Problem[] {
   const pins = view.list('pin').filter(({ operation, doubt }) => operation !== undefined && !doubt?.conflict);
   return [...Map.groupBy(pins, ({ operation }) => operation?.stack?.id ?? operation).values()].flatMap((group) =>
@@ -257,7 +257,7 @@ export function certificateProblems(view: StoreView, nowMs: number): readonly Pr
   });
 }
 
-/** They belong to no stack, because only an admin can repair the provider's settings. */
+/** Problems for TXT records that cannot be removed. They have no stack: only an admin can repair the DNS settings. */
 export function dnsRecordProblems(view: StoreView): readonly Problem[] {
   return view.list('certificate').flatMap((certificate) => {
     // The certificate's own problem already reports a provider that has never accepted the record.

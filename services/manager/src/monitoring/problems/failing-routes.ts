@@ -46,7 +46,7 @@ export function failingRoutesRecorder(traffic: Traffic): KeyedDecision {
   };
 }
 
-/** Returns the stored record itself while that holds. */
+/** The record of the service's failing routes, if any. Returns the stored object itself while that is still true. */
 function computeFailingRoutes(
   view: StoreView,
   service: Service,
@@ -108,7 +108,7 @@ function stepOf(count: Counter, ageMs: number, lengthMs: number): AnswerCounts {
   return { count: since.count - later.count, failedCount: since.failedCount - later.failedCount };
 }
 
-/** A new leader has no figures at first, which is no recovery. */
+/** Whether a route has stopped failing. A new leader has no figures at first, which does not count as recovery. */
 function hasRecovered(count: Counter, watchedMs: number): boolean {
   const [latest, minute] = [count(RECOVERY.windowMs), count(MINUTE_MS)];
   if (latest.count >= RECOVERY.count && latest.failedCount === 0) return true;

@@ -76,7 +76,7 @@ export function promotionProblem(node: Node, { hasLeader, members }: Quorum, now
   });
 }
 
-/** What a node without a session last said may be out of date. */
+/** A sentence with the manager's problem that a node reports. Empty unless it is ready: the report may be outdated. */
 function managerProblemOf(node: Node | undefined): string {
   const problem = node?.status.state === 'ready' ? node.description?.managerProblem : undefined;
   return problem === undefined ? '' : ` It last reported: ${problem}`;
@@ -183,7 +183,7 @@ function findRejoined(
   return nodeId === undefined ? undefined : { nodeId, volumes: found.get(nodeId)?.map(({ id }) => id) ?? [] };
 }
 
-/** For a worker that cannot find any manager, even if it runs. */
+/** The remedy for a worker that cannot find any manager, even if it runs, because their addresses have changed. */
 function remedyForMovedManagers(view: StoreView, node: Node, members: Quorum['members']): string | undefined {
   const manager = members.find(({ reachable }) => reachable);
   if (manager === undefined || node.role === 'manager') return undefined;

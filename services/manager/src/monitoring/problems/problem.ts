@@ -14,7 +14,7 @@ export function toProblem({
   return { id, ...fields, subjectId, stack, causeId, reason: reason.slice(0, REASON_LENGTH_MAX) };
 }
 
-/** What users take an operation on the volume to be about. */
+/** The subject of an operation's problem: the stack if it is part of a stack's operation, and otherwise the volume. */
 export function subjectOfOperation({ stack }: VolumeOperation, volume: string): Pick<Problem, 'subject' | 'subjectId'> {
   return stack === undefined ? { subject: 'volume', subjectId: volume } : { subject: 'stack', subjectId: stack.name };
 }

@@ -40,7 +40,7 @@ export function serviceProblems(
   state: ServiceState,
   nowMs: number,
 ): readonly Problem[] {
-  // Its user sees how it ends, and a command that exits with 1 must alert nobody.
+  // A one-off run has no problems: its user sees how it ends, and a command that exits with 1 must alert nobody.
   if (isOneOff(service)) return [];
   const { wait: _, ...unwaiting } = state;
   const progress = progressProblems(view, service, isStoppedWithStack(view, service) ? unwaiting : state, nowMs);

@@ -6,7 +6,7 @@ import { stayingServices } from '../../state/revision-content.ts';
 import { toProblem } from './problem.ts';
 import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 
-/** How releases have ended, because nobody may have been watching. `known` are the problems of services. */
+/** Problems about how releases ended, since nobody may have been watching. `known` are the problems of services. */
 export function stackProblems(view: StoreView, known: readonly Problem[], nowMs: number): readonly Problem[] {
   const newest = newestRevisions(view);
   const ofReleases = newest.flatMap(({ stack, number, cause, state, user, meta, watch, origin, incomplete }) => {
@@ -71,7 +71,7 @@ export function withFailedReleases(view: StoreView, ofServices: readonly Problem
   });
 }
 
-/** A sentence to append, or nothing. */
+/** A sentence that says who made the revision and from what source. Empty if its origin is unknown. */
 function originOf(view: StoreView, stack: string, number: number): string {
   const revision = view.get('revision', `${stack}/${number}`);
   if (revision?.origin === undefined) return '';

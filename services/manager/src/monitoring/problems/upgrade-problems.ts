@@ -6,7 +6,7 @@ import { toProblem } from './problem.ts';
 /** An upgrade runs at night, so its failure is shown through the next day. */
 const FAILURE_SHOWN_MS = 24 * 3_600_000;
 
-/** The upgrades that have failed, until somebody releases the stack. One that has left it working also expires. */
+/** Failed upgrades, until a later release succeeds. The problem also expires if the stack was left working. */
 export function upgradeProblems(view: StoreView, nowMs: number): readonly Problem[] {
   return view.list('upgrade').flatMap(({ id: stack, latest }) => {
     const { id, outcome = 'succeeded', endedAtMs = 0, summary = '' } = latest ?? {};

@@ -101,7 +101,7 @@ export class SeriesArchive {
     const batch = { stream: SPANS[span].stream, entries: [{ position, atMs, data: encodeJson(tables) }] };
     await this.append(batch, signal);
     if (span !== 'week') return;
-    // It is not sent again, because readers fill a gap in the external archive from the embedded one.
+    // A failed append is not retried, because readers fill a gap in the external archive from the embedded one.
     await archives.external
       ?.append([batch], AbortSignal.any([signal, timeoutSignal(APPEND_DEADLINE_MS)]))
       .catch((error: unknown) => logger.debug('series-not-copied', { error }));

@@ -19,7 +19,7 @@ export function toTrafficRows({ routes: all, spanMs, isPartial }: Increments): S
   });
 }
 
-/** Of several services together. Undefined if nothing is known. */
+/** The combined traffic of several services' rows. Undefined if nothing is known. */
 export function toTrafficPoint(atMs: number, rows: readonly SeriesRow[]): SeriesPoint | undefined {
   const sums: number[] = [];
   for (const [, , values] of rows) addCounts(sums, values.map(Number));

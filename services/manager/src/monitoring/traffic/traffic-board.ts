@@ -9,9 +9,9 @@ import { addCounts, RecentCounts } from './recent-counts.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { isValidReport } from './report-check.ts';
 
-/** 4.7 KB for each route that has had requests. */
+/** The time steps of a route's counts. They take 4.7 KB for each route that has had requests. */
 const ROUTE_STEPS = { stepMs: 5_000, keptMs: 180_000, width: 4 + TIME_BUCKETS_MS.length };
-/** 2.4 KB for each task that has answered. */
+/** The time steps of a task's counts. They take 2.4 KB for each task that has answered. */
 const TASK_STEPS = { stepMs: 1_000, keptMs: 300_000, width: 2 };
 /** The answers of further tasks count only for their routes. */
 const TASKS_MAX = 10_000;
@@ -26,7 +26,7 @@ export interface RouteCounts {
   readonly serverErrorCount: number;
   /** The requests that the proxy itself has redirected or refused, which say nothing about the service. */
   readonly deflectedCount: number;
-  /** By TIME_BUCKETS_MS. */
+  /** A histogram of response times, with the buckets of TIME_BUCKETS_MS. */
   readonly timeCounts: readonly number[];
 }
 
@@ -181,7 +181,7 @@ export class TrafficBoard {
     return this.paths.entriesOf(`${serviceId} ${specVersion}`);
   }
 
-  /** Oldest first. */
+  /** The route's recent failed requests, oldest first. */
   failuresOf(key: RouteKey): Failure[] {
     return this.failures.entriesOf(textOf(key));
   }

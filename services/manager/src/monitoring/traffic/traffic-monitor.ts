@@ -59,8 +59,8 @@ export class TrafficMonitor implements Runnable {
   }
 
   /**
-   * Once all have succeeded, warns of those that answer 5xx, which is also why their release has not ended. A backend
-   * that is watched alone gets its front's warning.
+   * Once all services have succeeded, adds a warning to those that answer 5xx, which is why their release has not
+   * ended. A backend that is watched alone gets the warning of the routed service in front of it.
    */
   withAnswersWarnings(states: readonly ServiceState[]): readonly ServiceState[] {
     if (states.some(({ verdict }) => verdict !== 'succeeded')) return states;

@@ -94,7 +94,10 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
   };
 }
 
-/** Without their worker, containers resolve no names and nothing acts on their health, so others should serve. */
+/**
+ * Whether a worker has been stopped for longer than a restart takes. Without it, containers resolve no names and
+ * nothing acts on their health, so others should serve.
+ */
 function staysStopped({ status, description }: Node, missedMs: number): boolean {
   if (description?.plannedStop !== 'worker' || status.state === 'down') return false;
   return missedMs >= RESTART_MS_MAX;

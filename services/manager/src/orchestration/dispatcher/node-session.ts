@@ -102,7 +102,7 @@ export class NodeSession {
   private isNetworkDue = true;
   private readonly applied = new AppliedGeneration();
   private readonly appliedByProxy = new AppliedGeneration();
-  /** The same by store version, which also rises when only a task's ports change. */
+  /** What the proxy has applied, by store version, which also rises when only a task's ports change. */
   private readonly indexOfProxy = new AppliedGeneration();
   private drainingTaskIds: ReadonlySet<string> = new Set();
   private readonly questions: NodeQuestion[] = [];

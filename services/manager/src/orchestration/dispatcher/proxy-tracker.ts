@@ -12,7 +12,7 @@ export const PROXY_LAG_MS = 10_000;
 const BUSY_PERIOD_MS = 50;
 const IDLE_PERIOD_MS = 1_000;
 
-/** Store versions. */
+/** The store versions whose routes the network model and each proxy have. */
 export interface ProxyIndexes {
   readonly model: number;
   /** Every proxy on a node that is not down; -1 if it has confirmed nothing to this leader. */

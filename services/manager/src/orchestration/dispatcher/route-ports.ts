@@ -33,7 +33,10 @@ export function computeRoutePorts(
   };
 }
 
-/** A new task gets no request before its first probe. One that ran before its worker's upgrade keeps getting them. */
+/**
+ * Whether a routed task has just started, and so gets no request before its first probe. One that ran before its
+ * worker's upgrade keeps getting them.
+ */
 function awaitsProbe(view: StoreView, task: Task, { state }: TaskStatus): boolean {
   if (state !== 'running' || task.status.state === 'running' || !waitsForPorts(view)) return false;
   const service = view.get('service', task.serviceId);

@@ -8,7 +8,10 @@ import type { RevisionHistory } from './revision-history.ts';
 /** A migration that has run for longer may hang, and must not block its own correction. */
 const MIGRATION_PROTECTED_MS = 10 * 60_000;
 
-/** A deploy waits for running migrations. An automatic rollback also waits while a new service fills its volume. */
+/**
+ * The services that must not be interrupted yet. A deploy waits for running migrations. An automatic rollback also
+ * waits while a new service fills its volume.
+ */
 export function protectedMigrations({ view, stack, timeline, newest }: RevisionHistory): readonly Service[] {
   const nowMs = timeline.nowMs();
   const isUndoing = newest?.state === 'applying' && newest.cause === 'rollback' && newest.user === '';
@@ -25,7 +28,7 @@ export function firstStartOf(view: StoreView, { id }: Service): Task | undefined
   return view.tasksOfService(id).find(({ status }) => status.state === 'starting' && status.firstStart);
 }
 
-/** An automatic rollback restores their dependents first, and that must not end what protects a migration. */
+/** Marks the unfinished migrations, so they stay protected when an automatic rollback restores their dependents. */
 export function keepMigrationsProtected(history: RevisionHistory): void {
   const { view, services } = history;
   const migrations = services.filter((one) => isMigration(one, view.list('service')) && !hasCompleted(view, one));

@@ -42,9 +42,9 @@ interface RestoredService extends RecordedService {
 }
 
 export interface RestoreSteps {
-  /** These come first, to free their ports and hosts. */
+  /** The services to remove. They go first, to free their ports and hosts. */
   readonly removed: readonly Service[];
-  /** Only those that differ, each after the dependencies that must be created. */
+  /** The services to write: only those that differ, each after the dependencies that must be created. */
   readonly restored: readonly RestoredService[];
 }
 
@@ -86,7 +86,7 @@ export function computeRestoreSteps(
     const spec = current ? withScaleOf(wanted, current.spec, replacedSpecs.get(name)?.spec) : wanted;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
     const isPaused = current && (current.updateStatus?.state === 'rollback-paused' || isPausedByWait(current));
-    // Marking it as completed would stop its run or hide its failure, and would release nobody.
+    // If no service awaits the run, marking it as completed would only stop it or hide its failure.
     const staysAsItIs = awaited.every(({ service }) => service !== name);
     const isDone =
       current &&
@@ -134,7 +134,10 @@ function silentHostOf(view: StoreView, name: string): string | undefined {
   return task && hostnameIn(view, task.nodeId);
 }
 
-/** For an automatic rollback, which has no client that would get its warnings. It lets the `awaited` runs end. */
+/**
+ * Describes the runs that an automatic rollback cuts off, since it has no client that would get warnings. The rollback
+ * lets the `awaited` runs end.
+ */
 export function describeUnfinishedRuns(
   view: StoreView,
   steps: RestoreSteps,

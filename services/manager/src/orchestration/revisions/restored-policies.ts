@@ -35,13 +35,13 @@ export function withPresentPolicies(view: StoreView, target: StackRevision): rea
   return recorded.map((one, index) => ({ ...one, spec: specs[index] ?? one.spec }));
 }
 
-/** Stand-ins that give a stored policy back to the restored service that declared it, with its own commands. */
+/** Placeholder specs that give a stored policy back to the restored service that declared it, with its commands. */
 function formerHolders(view: StoreView, stack: string, recorded: readonly ServiceSpec[]): readonly ServiceSpec[] {
   return view.list('pin').flatMap(({ id }) => {
     const stored = orphanedPolicyOf(view, id);
     const held = stored?.stack === stack ? policyAmong(recorded, stored.policy.volume) : undefined;
     if (stored === undefined || held === undefined) return [];
-    // Without mounts, it decides nothing about volumes that no present service has.
+    // The placeholder has no mounts, so it decides nothing about volumes that no present service has.
     const { task } = held.holder;
     const backups = { items: [withCommandsOf(stored.policy, held.policy)] };
     return { ...held.holder, task: { ...task, container: { ...task.container, mounts: [] } }, backups };

@@ -179,7 +179,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       const stays = postponed.has(service.spec.annotations.name);
       // Retiring stops work that runs once, but a server must retire to give up its routes.
       if (stays && routesOf(service.spec).length === 0) continue;
-      // One that served on would meet the restored data.
+      // A service does not retire if data was restored, because it would keep running on that data.
       const retire = stays || (!rollback?.restoredData && whyRemovedFirst(service, successors) === undefined);
       if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
     }
@@ -237,7 +237,7 @@ function isOpen({ watch, unpromoted }: StackRevision): boolean {
   return (watch ?? unpromoted) !== undefined;
 }
 
-/** Each step of a rollback can be repeated, so also one that met a conflict or whose outcome is unknown. */
+/** Whether to retry. Each step of a rollback can be repeated, even after a conflict or an unknown outcome. */
 export function mayPass(error: RpcError): boolean {
   return isTransient(error) || error.code === 'unknown' || error.code === 'aborted';
 }

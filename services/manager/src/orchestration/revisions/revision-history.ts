@@ -25,12 +25,12 @@ import { isInForce, scalingsSince } from './scalings.ts';
 
 /** The newest revision that succeeded is kept beside these. */
 export const REVISIONS_MAX = 10;
-/** More would not fit in a revision beside its content. */
+/** The most services that a revision lists as released or scaled. More would not fit beside its content. */
 const RELEASED_SERVICES_MAX = 2_000;
 const ERROR_LENGTH_MAX = 2_000;
-/** Further warnings are shown by every deploy. */
+/** The most warnings that a revision records as shown. Every deploy shows further ones again. */
 const WARNINGS_MAX = 500;
-/** Of all names together. A client judges further variables by the values in the revision's file. */
+/** Limits the total length of the recorded variable names. A client judges the rest by the revision's file. */
 const VARIABLES_LENGTH_MAX = 16 * 1024;
 const WARNING_DIGEST = /^[\da-f]{16}$/;
 
@@ -191,7 +191,7 @@ export class RevisionHistory {
     this.revisions = [revision, ...this.revisions];
   }
 
-  /** Nobody follows the revisions before the newest any more, and the oldest are dropped. */
+  /** Removes the watch from all revisions but the newest, since no client follows them, and drops the oldest. */
   closeOlder(): void {
     const lastGood = this.lastGood();
     this.revisions = this.revisions
@@ -208,7 +208,7 @@ export class RevisionHistory {
   }
 }
 
-/** The rollback of a failed update is nobody's change. */
+/** Whether the service was rolled back because its update failed. That does not count as a user's change. */
 export function hasUndoneUpdate({ history, updateStatus }: Service): boolean {
   return history?.rolledBackTo !== undefined && updateStatus?.failureReason !== undefined;
 }

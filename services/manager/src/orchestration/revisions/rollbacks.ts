@@ -38,7 +38,7 @@ export function beginRollback(
   history.recordVariables(target.variables);
 }
 
-/** Starts the rollback in the same change, if the deploy asked for one, so that no other deploy comes between. */
+/** Fails the newest revision. A requested rollback starts in the same change, so no other deploy comes between. */
 export function fail(history: RevisionHistory, error: string, file = ''): void {
   const { newest } = history;
   if (newest?.state === 'applying') {

@@ -36,7 +36,7 @@ interface RouteCheckDependencies {
 interface Checks {
   readonly token: string | undefined;
   before: readonly ProbeResult[];
-  /** Since its services have last settled. `nextAtMs` is Infinity while a node is being asked. */
+  /** The probes since the services last settled. `nextAtMs` is Infinity while a node is being asked. */
   after?: { nextAtMs: number; results?: readonly ProbeResult[] } | undefined;
   failingSinceMs?: number;
   changedNames?: ReadonlySet<string>;
@@ -123,7 +123,7 @@ export class RouteChecks {
     after.nextAtMs = this.parts.answers.timeline.nowMs() + PROBE_PERIOD_MS;
   }
 
-  /** Never rejects. */
+  /** Has a proxy node request the routes, and returns their status codes, with 0 for no answer. Never rejects. */
   private async probe(all: readonly RouteProbe[], deadlineMs = PROBE_DEADLINE_MS): Promise<readonly ProbeResult[]> {
     const probes = all.slice(0, PROBES_MAX).map(({ route, serviceName, path }) => ({ route, serviceName, path }));
     const nodeId = this.findNodeId();

@@ -15,7 +15,7 @@ export function scalingsSince(revision: StackRevision, services: readonly Servic
   });
 }
 
-/** False once a deploy has set its own count, as after a service was scaled to 0 for maintenance. */
+/** Whether a manual scaling still holds. A deploy can set its own count, as after a scaling to 0 for maintenance. */
 export function isInForce(view: StoreView, { service, toReplicas }: Scaling): boolean {
   const mode = view.byName('service', service)?.spec.mode;
   return mode === undefined || resolveReplicas(mode) === toReplicas;

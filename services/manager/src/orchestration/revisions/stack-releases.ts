@@ -147,7 +147,7 @@ export function withServicesOf(view: StoreView, revision: StackRevision): StoreV
   return { ...mapView(view, (object) => object), list };
 }
 
-/** Adds a revision if the services have changed since the newest. It takes no failed release for recovered. */
+/** Adds a revision if the services have changed since the newest. It never marks a failed release as recovered. */
 function recordUnjudged(history: RevisionHistory): void {
   const { newest } = history;
   if (!isRunning(history, newest)) recordPresent(history, newest !== undefined && newest.state !== 'succeeded');

@@ -79,7 +79,7 @@ function refusedRollback({ annotations }: ServiceSpec, problem: string): RpcErro
   );
 }
 
-/** Does not wait for a slow node once another has the image. */
+/** Whether any node has the image. Does not wait for a slow node once another has it. */
 function isOnAnyNode(pool: EnginePool, imageId: string, signal: AbortSignal): Promise<boolean> {
   const search = async (engine: NodeEngine): Promise<boolean> =>
     (await inspectCopy(engine, imageId, signal)) !== undefined || Promise.reject(new Error('it lacks the image'));

@@ -15,7 +15,7 @@ import type { RevisionHistory } from '../revisions/revision-history.ts';
 const NAMED_MAX = 5;
 
 export interface UpgradeChoice {
-  /** Without platforms. Each comes after the services that it depends on. */
+  /** The image changes, still without platforms. Each comes after those of the services that it depends on. */
   readonly changes: readonly ImageChange[];
   /** About the services that stay as they are although they may have a newer image. */
   readonly warnings: readonly string[];

@@ -36,7 +36,7 @@ import { isChanging, upgradedSpecOf, whyUnfit } from './upgrade-choice.ts';
 const POLL_MS = 100;
 const FETCH_MS_MAX = 30 * 60_000;
 const TURN_WAIT_MS_MAX = 60 * 60_000;
-/** Enough for a new leader to hear from the proxies, and for them to end their requests. */
+/** How long the proxies may take to close the routes: for a new leader to hear from them, and requests to end. */
 const CLOSE_MS_MAX = 90_000;
 const NAMED_MAX = 5;
 
@@ -148,7 +148,7 @@ export class UpgradeRunner {
     return { ...begun, phase: 'closing', ownsMaintenance: true, others: [closed] };
   }
 
-  /** What a visitor is told has been stored must be in the backup. */
+  /** Waits until no proxy lets visitors through, so that every write confirmed to a visitor is in the backup. */
   private async close(): Promise<void> {
     const { stack } = this;
     const request = { stack, versionIndex: this.view.get('maintenance', stack)?.meta.versionIndex ?? 0 };
@@ -238,7 +238,7 @@ export class UpgradeRunner {
     return end(this.awaitingUser(`Revision ${revision.number} has failed. It is not rolled back, because ${cause}.`));
   }
 
-  /** The routes stay closed, because a restore would lose what visitors write until then. */
+  /** An ending that leaves the next step to a user. The routes stay closed: a restore would lose visitors' writes. */
   private awaitingUser(problem: string): Ending {
     const { stack, upgrade } = this;
     const remedy =
@@ -369,7 +369,7 @@ export class UpgradeRunner {
     return savedPinsOf(this.view, this.stack).some(({ operation }) => operation !== undefined);
   }
 
-  /** Undefined if no volume remembers it. */
+  /** Waits until the upgrade's volume operation has ended, and returns it. Undefined if no pin has it any more. */
   private async awaitOperation(): Promise<VolumeOperation | undefined> {
     const find = (): VolumeOperation | undefined => {
       const { view, upgrade } = this;

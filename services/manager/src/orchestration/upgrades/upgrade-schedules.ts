@@ -70,7 +70,7 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
     }
     await proposeUntilApplied(this.dependencies, signal, () => {
       const last = store.view.get('upgrade', stack)?.latest;
-      // One that has stopped says how to get the stack working again, which a refusal must not hide.
+      // A stopped upgrade's summary says how to get the stack working again, so a refusal must not replace it.
       const hasStopped = last?.outcome === 'stopped' && last.revision === revisionsOf(store.view, stack)[0]?.number;
       const isFailure = problem !== undefined && !hasStopped && runningUpgradeOf(store.view, stack) === undefined;
       const latest = isFailure && { latest: refusedUpgrade(random.objectId(), problem ?? '', nowMs) };

@@ -22,7 +22,7 @@ import { withImagesOfPastRollbacks } from './rolled-back-images.ts';
 const POLL_MS = 50;
 /** Upgraded members announce their level within this time. */
 const ANNOUNCEMENT_MS = 5_000;
-/** An election and the migration take less. */
+/** How long to wait for the migration. An election and the migration together take less. */
 const WAIT_MS = 4_000;
 
 const TOO_OLD =
@@ -46,7 +46,7 @@ export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal,
   if (awaitsMigration(store.view)) throw new RpcError('failed-precondition', TOO_OLD);
 }
 
-/** Each migration can be repeated, and writes only fields that the previous release knows. */
+/** The changes that migrate stored objects. Each can be repeated, and writes only fields the previous release knows. */
 export function computeMigrations(view: StoreView): readonly Change[] {
   const apply = <K extends ObjectKind>(kind: K, migration: (object: StoredObjects[K]) => StoredObjects[K]): Change[] =>
     view.list(kind).flatMap((before) => {

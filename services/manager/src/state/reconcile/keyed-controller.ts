@@ -91,7 +91,7 @@ export class KeyedController implements Runnable {
   private readonly failures: FailureReports;
   private readonly dirty = new DirtyKeys();
   private readonly deferred = new DirtyKeys();
-  /** Of monotonic time: a clock that is set back must not put off what is due. */
+  /** When each key is due, in monotonic time, so that a clock that is set back does not delay it. */
   private readonly dueAtMs = new Map<string, number>();
   /** Keys whose decision threw. Events do not make them due. */
   private readonly backingOff = new Set<string>();
@@ -152,7 +152,7 @@ export class KeyedController implements Runnable {
     if (this.decision.initialSync === undefined) return;
     this.missed = [];
     for (const key of yield* this.decision.initialSync(this.store.view)) this.dirty.mark(key);
-    // Also those that are added while it goes.
+    // The loop also sees the commits that are added while it runs.
     for (const { events } of this.missed) {
       for (const event of events) this.follow(event);
       yield;

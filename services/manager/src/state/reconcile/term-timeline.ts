@@ -5,10 +5,13 @@ import type { Clock, Runnable } from '@skep/ports';
 import { type ChangeEvent, type CommitEvent, mapView, type StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
-/** A smaller difference between the two clocks changes no verdict, since answers are counted by the second. */
+/**
+ * The least difference between wall and monotonic time that counts as a step. A smaller one changes no verdict, since
+ * answers are counted by the second.
+ */
 const STEP_MS_MIN = 500;
 const DATED_KINDS = new Set(['task', 'service', 'node', 'pin', 'revision']);
-/** The fields of those objects that say when something happened. Deadlines are not among them. */
+/** The fields of stored objects that say when something happened. Deadlines are not among them. */
 const TIME_FIELDS = new Set([
   'createdAtMs',
   'updatedAtMs',
@@ -115,7 +118,7 @@ interface Timestamp {
   readonly atMs: number;
 }
 
-/** Has no path, because a timestamp can move within its object, as an update's status does into the history. */
+/** A timestamp's key. It has no path, because timestamps can move, as an update's status does into the history. */
 function keyOf({ field, atMs }: Timestamp): string {
   return `${field} ${atMs}`;
 }
