@@ -24,7 +24,7 @@ import { Volumes } from './views/volume/volumes.tsx';
 
 const THEME_KEY = 'skep-theme';
 
-/** Each with the paths that belong to it. */
+/** The navigation's entries: the link, the label, and a pattern for the paths that belong to the entry. */
 const SECTIONS = [
   ['/', 'Overview', /^\/$/],
   ['/stacks', 'Stacks', /^\/(stacks|deploy)/],
@@ -136,7 +136,7 @@ function StaleBanner(): VNode | null {
   );
 }
 
-/** It is shown until the user goes to another view. */
+/** Says why a login link was refused, until the user goes to another view. */
 function LinkRefusal(): VNode | null {
   const [location] = useLocation();
   useEffect(() => () => void (linkRefusal.value = ''), [location]);

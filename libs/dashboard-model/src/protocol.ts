@@ -89,9 +89,9 @@ export interface LiveFrame {
   readonly reset?: boolean;
   readonly synced?: boolean;
   readonly status?: GetManagerStatusResponse;
-  /** All of them, whenever they have changed. Only in a frame with `status`. */
+  /** All problems, whenever they have changed. Only in a frame with `status`. */
   readonly problems?: readonly Problem[];
-  /** Those that have changed. Only in a frame with `status`. */
+  /** The service states that have changed. Only in a frame with `status`. */
   readonly states?: readonly LiveState[];
   readonly nodes?: readonly NodeSummary[];
   readonly services?: readonly ServiceSummary[];
@@ -123,7 +123,7 @@ export interface StackFileRequest {
   readonly attachments: readonly { readonly name: string; readonly content: string }[];
   readonly prune: boolean;
   readonly pinImages: boolean;
-  /** That of the plan which the user has seen. A deploy is refused if it would do anything else to a service. */
+  /** The digest of the plan that the user has seen. A deploy is refused if it would do anything else to a service. */
   readonly planDigest?: string | undefined;
 }
 

@@ -43,7 +43,7 @@ export function extendSeries(before: GetSeriesResponse, next: GetSeriesResponse)
 
 export type TrafficTotals = Pick<SeriesTraffic, 'requestCount' | 'clientErrorCount' | 'serverErrorCount'>;
 
-/** Over the steps since a time. One that began up to 15 s earlier counts, so the finest span misses no request. */
+/** Sums the steps since a time. One that began up to 15 s earlier counts, so the finest span misses no request. */
 export function totalsSince({ series, stepMs }: GetSeriesResponse, sinceAtMs = 0): TrafficTotals {
   const points = series[0]?.points.filter(({ atMs }) => atMs - stepMs > sinceAtMs - FINEST_STEP_MS) ?? [];
   const sum = (key: keyof TrafficTotals): number => points.reduce((all, one) => all + (one.traffic?.[key] ?? 0), 0);

@@ -19,7 +19,7 @@ export function formatCpu(nanoCpus: number | undefined): string {
   return nanoCpus === undefined ? UNKNOWN : `${Number((nanoCpus / 1e7).toFixed(1))}%`;
 }
 
-/** For a machine, where a percentage could be of one core or of all. */
+/** A machine's CPU use as a number of cores, because a percentage could be of one core or of all. */
 export function formatCores(nanoCpus: number | undefined): string {
   return nanoCpus === undefined ? UNKNOWN : countOf(toCores(nanoCpus), 'core');
 }
@@ -46,7 +46,7 @@ function rounded(value: number): number {
   return value >= 10 ? Math.round(value) : Number(value.toPrecision(2));
 }
 
-/** The time alone for today. */
+/** The date and time, or only the time if the date is today. */
 export function formatTime(atMs: number): string {
   if (atMs === 0) return UNKNOWN;
   const date = new Date(atMs);

@@ -74,7 +74,7 @@ export function Tabs({ tabs }: { readonly tabs: readonly (readonly [href: string
 
 interface FactsProps {
   readonly facts: readonly (readonly [name: string, value: ComponentChildren])[];
-  /** One below the other, for long values. */
+  /** Puts the facts one below the other, for long values. */
   readonly isList?: boolean;
 }
 
@@ -108,7 +108,7 @@ export function Spinner({ children = 'Loading…' }: Partial<Parent>): VNode {
   );
 }
 
-/** A manager's words, with links to the buttons that do what its commands do. */
+/** A manager's message, in which swarmctl commands become links to the buttons that do the same. */
 export function Message({ children }: Parent): VNode {
   const withLinks = (text: string): ComponentChildren[] =>
     linkRemedies(text).map((part) =>

@@ -11,7 +11,7 @@ import { LogLine, LogLines, sourceOf } from './log-lines.tsx';
 
 /** The choices of how many past lines of each task the view starts with. */
 const TAILS = [500, 5_000, 50_000] as const;
-/** Of all tasks together. */
+/** Limits on the log that the view keeps, for all tasks together. */
 const KEPT_LINES_MAX = 50_000;
 const KEPT_LENGTH_MAX = 30_000_000;
 const LAST_LINES = 10;
@@ -117,7 +117,7 @@ function withResponses(before: Log, responses: readonly Log[]): Log {
     .slice(-KEPT_LINES_MAX);
   let length = 0;
   const lastDropped = lines.findLastIndex(({ text }) => (length += text.length) > KEPT_LENGTH_MAX);
-  // It stays on the screen after its cause has ended, so it says when it was true.
+  // A warning stays on the screen after its cause has ended, so it gets the time at which it arrived.
   const latest = responses.findLast((response) => response.warning !== '');
   const warning = latest === undefined ? before.warning : `At ${formatTime(Date.now())}: ${latest.warning}`;
   return { lines: lines.slice(lastDropped + 1), warning };

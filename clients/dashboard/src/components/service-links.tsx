@@ -5,7 +5,7 @@ const NAMES_SHOWN_MAX = 10;
 
 interface Props {
   readonly names: readonly string[];
-  /** Users that are no services. */
+  /** Further names that are not services, such as those of containers. They get no link. */
   readonly others?: readonly string[];
 }
 

@@ -62,7 +62,7 @@ interface TotalsProps extends TrafficProps {
   readonly period: GetSeriesResponse;
 }
 
-/** For the charts' period, and since the newest release, which may need another span. */
+/** Request totals for the charts' period, and since the newest release, which may need another span's series. */
 function Totals({ subject, releases: [release], span, period }: TotalsProps): VNode {
   const needed = release && spanFor(period.endAtMs - release.atMs);
   const facts: [string, VNode][] = [[SPANS[span], describeTotals(totalsSince(period))]];

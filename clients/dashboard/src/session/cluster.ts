@@ -20,7 +20,7 @@ const problemsByStack = computed(() => Map.groupBy(problems.value, ({ stack }) =
 export const user = signal<GetCallerResponse | undefined>(undefined);
 export const isLoaded = computed(() => shown.value !== undefined && user.value !== undefined);
 
-/** Why the page may not show the present, and since when; undefined while it does. */
+/** Why the page's data may be out of date, and since when. Undefined while it is current. */
 export const staleness = computed(() => {
   const status = managerStatus.value;
   const isConnected = socket.value !== undefined && isSynced.value && status !== undefined;
@@ -34,12 +34,12 @@ export function cluster(): ClusterPicture {
   return shown.value?.picture ?? new ClusterPicture();
 }
 
-/** The managers' verdict. A new service has none for a moment. */
+/** The service's state as the managers judge it. A new service has none for a moment. */
 export function stateOf({ id }: ServiceSummary): LiveState | undefined {
   return states.value.get(id);
 }
 
-/** Replicas that have completed want no task. */
+/** The service's task counts. Completed replicas need no task, so they do not count as desired. */
 export function countsOf(
   service: ServiceSummary,
 ): Readonly<Record<'running' | 'unknown' | 'desired' | 'completed', number>> {

@@ -18,7 +18,7 @@ import { useOutdated } from './stack-upgrade.tsx';
 import { StackBadge } from './stacks.tsx';
 import { SLOW_LISTING_PERIOD_MS } from './volume/volumes.tsx';
 
-/** One call reads the series of this many. */
+/** The most applications that are shown. One call reads the traffic series of this many. */
 const APPLICATIONS_MAX = 24;
 const MINUTE_MS = 60_000;
 
@@ -37,7 +37,7 @@ export function Applications(): VNode {
   const routing = useRouting();
   const all = listApplications(new Set(routing.value?.routes.map(({ serviceId }) => serviceId)));
   const shown = all.slice(0, APPLICATIONS_MAX);
-  // By name, so that a new problem does not cause everything to be read again.
+  // Sorted by name, so that a new problem, which reorders the list, does not cause everything to be read again.
   const sorted = shown.toSorted(byName);
   const subjects = sorted.flatMap(({ subject, hasRoutes }) => (hasRoutes ? subject : []));
   const stacks = sorted.flatMap(({ subject }) => (subject.kind === 'stack-traffic' ? subject.id : []));
@@ -97,7 +97,7 @@ export function Applications(): VNode {
   );
 }
 
-/** Those with problems first, and then those with routes. */
+/** The applications, with those that have problems first, and then those that have routes. */
 function listApplications(routedIds: ReadonlySet<string>): readonly Application[] {
   const groups = Map.groupBy(cluster().services.values(), ({ stack }) => stack);
   const lone = (groups.get('') ?? []).filter(({ id }) => routedIds.has(id));
@@ -130,14 +130,14 @@ function listApplications(routedIds: ReadonlySet<string>): readonly Application[
   ].sort((a, b) => rank(a) - rank(b) || byName(a, b));
 }
 
-/** One stack after the other, because a page may have only so many open calls. */
+/** Each stack's newest revision. They are read one at a time, because a page's open calls are limited. */
 async function loadReleases(stacks: readonly string[]): Promise<ReadonlyMap<string, StackRevision | undefined>> {
   const newest = new Map<string, StackRevision | undefined>();
   for (const stack of stacks) newest.set(stack, (await call('listRevisions', { stack, stale: true })).revisions[0]);
   return newest;
 }
 
-/** Since the first point of any series, so that all charts share a scale. */
+/** How much of the period has data, from the first point of any series, so that all charts share a scale. */
 function measuredMs({ series, stepMs, startAtMs, endAtMs }: GetSeriesResponse): number {
   const firstAtMs = Math.min(endAtMs, ...series.map(({ points }) => (points[0]?.atMs ?? Infinity) - stepMs));
   return endAtMs - Math.max(firstAtMs, startAtMs);

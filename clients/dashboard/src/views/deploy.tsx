@@ -14,7 +14,7 @@ import { useCall, useLoad } from '../session/hooks.ts';
 import { loadRecordedFile, type RecordedFile } from '../session/recorded-file.ts';
 import { call } from '../session/socket.ts';
 
-/** In Base64, a request must fit into one frame. */
+/** The limit on a request's JSON, which has the attachments in Base64. It must fit into one WebSocket frame. */
 const REQUEST_LENGTH_MAX = 3_000_000;
 const EXAMPLE = 'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]\n    deploy:\n      replicas: 3';
 

@@ -54,7 +54,7 @@ export function Revisions({ stack }: { readonly stack: string }): VNode {
 
 interface FactsProps {
   readonly revision: StackRevision;
-  /** What became of its rollback. */
+  /** What became of the revision's rollback. */
   readonly note?: string | undefined;
 }
 
@@ -119,7 +119,7 @@ export function RevisionBadge({ revision: { state } }: { readonly revision: Stac
   return <Badge tone={TONES[state]}>{state}</Badge>;
 }
 
-/** How it ended, when it was made, and by whom. */
+/** How a revision ended, when it was made, and by whom. */
 export function RevisionFacts({ revision, note }: FactsProps): VNode {
   return (
     <>
@@ -132,7 +132,7 @@ export function RevisionFacts({ revision, note }: FactsProps): VNode {
   );
 }
 
-/** Its commit and its message. */
+/** A revision's commit and message. */
 export function Origin({ revision }: { readonly revision: StackRevision }): VNode | null {
   const text = describeOrigin(revision.origin);
   return text === '' ? null : <p title={revision.origin?.commit?.id}>{text}</p>;

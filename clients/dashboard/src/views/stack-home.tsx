@@ -35,7 +35,7 @@ export function StackHome({ name, services }: Props): VNode {
   ));
   const isOwn = ({ stack }: { readonly stack: string }): boolean => stack === name;
   const current = revisions.value && <CurrentRevision revisions={revisions.value.revisions} />;
-  // A revision that only records what a deploy found has changed nothing at its time.
+  // A `found` revision only records the state that a deploy found, so it is no release to mark on the charts.
   const releases = (revisions.value?.revisions ?? [])
     .filter(({ cause }) => cause !== 'found')
     .map(({ number, meta }) => ({ atMs: meta.createdAtMs, label: `#${number}` }));
@@ -81,7 +81,7 @@ function CurrentRevision({ revisions }: { readonly revisions: readonly StackRevi
 }
 
 function StackVolumes({ name, services }: Props): VNode {
-  // A volume is created when its first task starts.
+  // A volume is created when its first task starts, so the lists also reload when more or fewer services run.
   const moment = `${useTick(SLOW_LISTING_PERIOD_MS)} ${services.filter((one) => countsOf(one).running > 0).length}`;
   const local = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, moment);
   const provisioned = useLoad(listClusterVolumes, '', moment);

@@ -66,7 +66,7 @@ function planRequestOf(stack: string, safeguard: Safeguard | null): UpgradeStack
   return { stack, services: [], plannedImages: [], validateOnly: true, ...choices };
 }
 
-/** Its form has `image` fields only while it shows the plan for the present choice. */
+/** The upgrade's plan. The form has `image` fields only while the plan for the chosen safeguard is shown. */
 function UpgradePreview({ stack, refusals }: { readonly stack: string; readonly refusals: number }): VNode {
   const [safeguard, setSafeguard] = useState<Safeguard | null>(null);
   const preview = useCall('upgradeStack', planRequestOf(stack, safeguard), refusals);
@@ -130,7 +130,7 @@ export function UpgradeStatus({ stack, services }: StatusProps): VNode | null {
   const upgrade = useCall('getUpgrade', { stack }, useTick(PROGRESS_PERIOD_MS)).value?.upgrade;
   if (upgrade === undefined) return null;
   const { phase, outcome, summary, error, startedAtMs, endedAtMs = Infinity } = upgrade;
-  // A failure's problem has the summary, but not the error.
+  // A failed upgrade is also listed as a problem, which shows its summary but not its error.
   const isListed = problemsAbout('stack', stack).some(({ reason }) => summary !== '' && reason === summary);
   const isPast = Date.now() - endedAtMs > RESULT_SHOWN_MS || services.some((one) => one.releasedAtMs > endedAtMs);
   if (isListed ? error === '' : isPast) return null;

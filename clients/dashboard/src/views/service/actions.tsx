@@ -10,7 +10,7 @@ import { call, withFreshRead } from '../../session/socket.ts';
 interface Steering {
   readonly steering: UpdateSteering;
   readonly states: readonly UpdateState[];
-  /** The button's label, which the version that it goes to completes. */
+  /** The start of the button's label, which continues with "version N". */
   readonly verb: string;
   readonly versionOf: (details: GetServiceResponse) => number | undefined;
   readonly effect: string;
@@ -51,7 +51,7 @@ const STEERING: readonly Steering[] = [
 
 export interface ServiceDetails {
   readonly service: ServiceSummary;
-  /** Undefined while they load. */
+  /** Undefined while the details load. */
   readonly details: GetServiceResponse | undefined;
 }
 
@@ -113,7 +113,7 @@ function RollBack({ details }: { readonly details: GetServiceResponse }): VNode 
   );
 }
 
-/** After a failure, the rollback comes first and takes the place of Abort. */
+/** The buttons that steer an update. After a failure, the rollback comes first and takes the place of Abort. */
 export function RolloutActions({ details }: { readonly details: GetServiceResponse }): VNode {
   const { id, spec, updateStatus } = details.service;
   const isFailed = hasFailed(details);

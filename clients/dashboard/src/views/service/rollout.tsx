@@ -62,7 +62,7 @@ function Failure({ details, cause }: { readonly details: GetServiceResponse; rea
   const picture = cluster();
   const { id, updateStatus } = details.service;
   const namedId = /\btask ([0-9a-z]{20,})\b/.exec(cause)?.[1];
-  // A task that keeps failing soon pushes the named one out of the task history.
+  // Repeated failures soon push the named task out of the task history, so the newest failed task is the fallback.
   const [newest] = picture
     .tasksOfService(id)
     .filter(

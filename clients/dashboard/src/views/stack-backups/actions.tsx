@@ -54,7 +54,7 @@ interface PreviewProps {
   readonly isRevisionGone: boolean;
 }
 
-/** Its form has the field `checked` only while it shows what the present choice does. */
+/** A dry run of the restore. The hidden field `checked`, which submitting needs, exists only once it has passed. */
 function RestorePreview({ request, isRevisionGone }: PreviewProps): VNode {
   const [dataOnly, setDataOnly] = useState(isRevisionGone);
   const preview = useCall('restoreStack', { ...request, dataOnly, validateOnly: true });

@@ -40,7 +40,7 @@ function Operations({ stack, volumes }: { readonly stack: string; readonly volum
     `${useTick(PROGRESS_PERIOD_MS)} ${started?.operation?.id}`,
   );
   const operations = progress.value?.map(({ operation }) => operation) ?? [];
-  // It never falls, so the start of an operation does not count as a change.
+  // The latest end of any operation. It never decreases, so the start of an operation does not reload the backups.
   const endedAtMs = useRef(0);
   endedAtMs.current = Math.max(endedAtMs.current, ...operations.map((operation) => operation.endedAtMs));
   const canAct = hasRole('operator') && operations.every(({ state }) => state !== 'running');
@@ -64,7 +64,7 @@ function Operations({ stack, volumes }: { readonly stack: string; readonly volum
 
 interface BackupsProps {
   readonly stack: string;
-  /** When an operation last ended. Reading the repository is slow and may cost money, so only that repeats it. */
+  /** When an operation last ended. Only a change of this reloads the list, which is slow and may cost money. */
   readonly endedAtMs: number;
   readonly canUndo: boolean;
   /** Undefined if no operation can be started. */

@@ -81,7 +81,7 @@ interface VerifyProps {
   readonly verify: () => Promise<void>;
 }
 
-/** For the backup of a volume or of a stack. */
+/** The button that verifies a backup of a volume or of a stack. */
 export function VerifyAction({ takenAtMs, verify }: VerifyProps): VNode {
   return (
     <Action label="Verify" title={`Verify the backup from ${formatTime(takenAtMs)}?`} run={verify}>
@@ -94,7 +94,7 @@ export function VerifyAction({ takenAtMs, verify }: VerifyProps): VNode {
   );
 }
 
-/** Nothing unless a node still has the data that a restore replaced. */
+/** The button that undoes a restore. It is shown only while a node has the data that the restore replaced. */
 export function UndoAction({ volume, onStarted }: Props): VNode | null {
   const { name, copies } = volume;
   const copy = copies.find(({ replacedByRestore }) => replacedByRestore === true);
@@ -122,7 +122,7 @@ interface ReplacementProps {
   readonly atMs: number;
 }
 
-/** What a restore costs. */
+/** Warns that a restore replaces the volumes' present data. */
 export function Replacement({ volumes, source, atMs }: ReplacementProps): VNode {
   return (
     <Notice tone="warn">

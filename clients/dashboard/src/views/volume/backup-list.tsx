@@ -7,7 +7,7 @@ import { Badge } from '../../components/status.tsx';
 import type { Loading } from '../../session/hooks.ts';
 import { nounOf, subjectOf } from './operation.tsx';
 
-/** As restic shows it. */
+/** The length of a backup's ID as restic shows it. */
 const SHORT_ID_LENGTH = 8;
 const FAILURES_SHOWN_MAX = 3;
 

@@ -17,7 +17,7 @@ export function nounOf({ kind, verifies }: VolumeOperation): keyof typeof TITLES
   return verifies === true ? 'verification' : kind;
 }
 
-/** What follows that noun. `shown` is the volume whose page this is, which needs no mention. */
+/** The words after `nounOf`, such as " of stack shop". `shown` is the page's own volume, which needs no mention. */
 export function subjectOf({ stack, volumes }: VolumeOperation, shown?: string): string {
   if (stack !== undefined) return ` of stack ${stack.name}`;
   return volumes.every((name) => name === shown) ? '' : ` of ${volumes.join(', ')}`;
@@ -55,7 +55,7 @@ export function Operation({
   const place = hasPlace ? ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}` : '';
   const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
   const { startedAtMs, endedAtMs } = operation;
-  // A backup has one time, which the list of backups shows.
+  // The list of backups shows a backup's time, so its duration is shown here instead of a second time.
   const isListed = kind === 'backup' && state === 'succeeded';
   const when = isListed ? `took ${formatDuration(endedAtMs - startedAtMs)}` : formatTime(endedAtMs || startedAtMs);
   return (

@@ -12,7 +12,7 @@ import { cluster } from '../../session/cluster.ts';
 import { useCall, useLoad } from '../../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../../session/polling.ts';
 
-/** Each listing asks the engine of every node. */
+/** How often volumes are listed again. Each listing asks the engine of every node. */
 export const LISTING_PERIOD_MS = 5_000;
 /** For pages that tend to stay open, and are not mainly about volumes. */
 export const SLOW_LISTING_PERIOD_MS = 15_000;
