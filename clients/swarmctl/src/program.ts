@@ -80,7 +80,7 @@ function bareProgram(terminal: Terminal): Command {
       getErrHelpWidth: () => terminal.err.columns,
       getOutHasColors: () => terminal.out.isTty,
       getErrHasColors: () => terminal.err.isTty,
-      // Said once, with all other failures, by `describeFailure`.
+      // `describeFailure` reports Commander's errors like all others, so they are not printed here too.
       outputError: () => undefined,
     })
     .hook('preAction', (_, command) => warnOfCollisions(command, terminal))
@@ -94,13 +94,13 @@ function bareProgram(terminal: Terminal): Command {
 /** The program with those of its commands that these arguments ask for. */
 export async function buildProgram(args: readonly string[], terminal: Terminal): Promise<Command> {
   const program = bareProgram(terminal);
-  // The flags before the command are read by a program of their own, since reading sets them.
+  // A throwaway program parses the flags before the command, because parsing stores their values.
   const { operands } = bareProgram(terminal)
     .passThroughOptions()
     .parseOptions([...args]);
   if (operands.length === 0) return listCommands(program);
   await addCommands(program, terminal, COMMANDS, operands);
-  // Not in the table: it completes all commands, so all must be there when it is asked for.
+  // Not in COMMANDS: completion covers all commands, so they must all be loaded when it is asked for.
   addCompletion(program, terminal);
   groupCommands(program);
   return program;
@@ -129,7 +129,7 @@ export async function run(
 
 interface Failure {
   readonly exitCode: number;
-  /** Empty when everything has been said. */
+  /** Empty if the failure has already been printed. */
   readonly message: string;
 }
 

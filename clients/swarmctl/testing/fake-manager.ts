@@ -33,7 +33,7 @@ import { judgeChanges } from '@skep/orchestration';
 import { type Logger, RpcError, type RpcHandlers } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED, Store } from '@skep/store';
 
-// As the program itself does, which loads it only for commands that need it.
+// Imported dynamically, as in swarmctl itself, which loads it only for commands that need it.
 const { RpcServer } = await import('@skep/adapter-grpc');
 
 const silent: Logger = {
@@ -85,7 +85,7 @@ type RareMethod =
 
 const NO_USE = { services: [], tasks: 0, containers: [], addresses: 0, addressesUsed: 0, warnings: [] };
 
-/** A manager that keeps its objects in memory, behind a real socket. What becomes of tasks is for `taskOf` to say. */
+/** A manager that keeps its objects in memory, behind a real socket. `taskOf` decides the state of its tasks. */
 export class FakeManager {
   readonly services = new Map<string, Service>();
   readonly nodes: Node[] = [aNode({ id: anId('worker1') })];
@@ -108,9 +108,9 @@ export class FakeManager {
   upgrades: Partial<RpcHandlers<UpgradesMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
-  /** What a subscription to logs is answered with; when it follows, it then stays open. */
   /** Added to the status of every service in a list. */
   extraStatus: { readonly completed?: boolean } = {};
+  /** The responses to a log subscription. One that follows then stays open. */
   logResponses: readonly SubscribeLogsResponse[] = [];
   watchUsage: RpcHandlers<UsageMethods>['watchUsage'] = async () => undefined;
   readonly logRequests: SubscribeLogsRequest[] = [];

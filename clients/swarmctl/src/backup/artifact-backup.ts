@@ -3,13 +3,13 @@ import { RpcError } from '@skep/ports';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 
-/** The leader's own limit. */
+/** The same as the leader's time limit for this call. */
 const DEADLINE_MS = 2 * 3_600_000;
 const SUBJECTS_NAMED_MAX = 5;
 
 export const FILE_LACKS_ARTIFACTS = 'The file has no images and no project files';
 
-/** Has the repository keep what a backup file lacks. The file is good either way, so failures are warnings. */
+/** Saves images and project files to the repository. The backup file is valid without them, so failures only warn. */
 export async function backUpArtifacts({ backups }: Connection, { err }: Terminal): Promise<void> {
   const saved = new Set<string>();
   const unsaved = new Map<string, string>();

@@ -45,7 +45,7 @@ export async function listContext({ context, dockerfile, dockerfileInline }: Loc
   return { context, text, rules, entries: await listEntries(context, rules) };
 }
 
-/** An additional context. Throws if it cannot be read. */
+/** Lists an additional context. Throws if it cannot be read. */
 export async function listFolder(context: string): Promise<Folder> {
   const rules = (await readOptional(path.join(context, '.dockerignore'))) ?? '';
   return { context, entries: await listEntries(context, rules) };

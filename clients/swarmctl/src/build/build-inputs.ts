@@ -8,7 +8,7 @@ import { imageUsesOf } from '@skep/adapter-docker/dockerfile';
 import type { StackBuild } from '@skep/compose';
 import { type Folder, listContext, listFolder } from './build-context.ts';
 
-/** Of one folder. Further files are identified by their size and time of change, so no deploy reads gigabytes. */
+/** The most that is read of one folder, so that no deploy reads gigabytes. Further files count by size and time. */
 const READ_BYTES_MAX = 256 * 1024 * 1024;
 /** Synchronous calls are much faster for thousands of small files. A larger one is streamed. */
 const SMALL_FILE_BYTES_MAX = 1024 * 1024;
@@ -18,7 +18,7 @@ const REMOTE_ADD = /^\s*ADD\s(?:.*[\\`]\s*\n)*.*(?::\/\/|git@|\$)/im;
 interface InputOptions {
   /** The ID of the image that a name means in the cluster, if any. */
   readonly imageIdOf: (reference: string) => Promise<string | undefined>;
-  /** The start of a build that has run. It may not have read the present content of a file that has changed since. */
+  /** When a finished build began. A file that has changed since gives no digest: the build may have read it before. */
   readonly unchangedSinceMs?: number;
 }
 

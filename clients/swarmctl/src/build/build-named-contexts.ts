@@ -51,7 +51,7 @@ export function inlineContexts(
   return { text, warnings: [...unused].map(({ name }) => `the additional context "${name}" is ignored. ${why}`) };
 }
 
-/** For a context that the builder cannot be given. */
+/** The error for an additional context that the builder cannot be given. */
 export function refusalOf(context: Context): Error {
   const subject = `the additional context "${context.name}"`;
   if (context.kind === 'unusable') return new Error(`${subject} cannot be used. ${context.reason}`);

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 /** The help group for commands that do not involve a cluster, and the default group. */
 export const OWN_GROUP = 'Other commands:';
 
-/** What the commands say of themselves, in groups, to be read without loading them; a test compares. */
+/** Each command's usage and summary by group, so that the help loads no command. A test checks that they match. */
 const LISTED_COMMANDS = {
   'Setup commands:': [
     ['init [options]', 'Create a cluster with this node as its first manager'],

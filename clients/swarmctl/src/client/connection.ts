@@ -77,11 +77,11 @@ export interface ManagerEndpoint {
   readonly address: string;
   /** Present when the address is that of a context, as in context://prod. */
   readonly context?: ChosenContext;
-  /** Present when stale answers will do: told of each that came. */
+  /** Present if stale reads are acceptable. Called for each stale answer. */
   readonly onStaleRead?: (read: StaleRead) => void;
-  /** Told why connecting takes long. */
+  /** Called with the reason when connecting takes long. */
   readonly onWait?: (line: string) => void;
-  /** Present for a command that connects many times. */
+  /** The SSH logins to reuse, for a command that connects many times. */
   readonly kept?: KeptLogins;
 }
 
@@ -108,7 +108,8 @@ export async function withConnection<T>(
       ? await (await import('../context/ssh-context.ts')).reachSshContext(context, stored, isStale, ssh)
       : await (await import('../context/context-channel.ts')).reachTlsContext(context, stored, isStale, onWait);
     const failover = new Failover(reached, onWait);
-    // Stale reads are of one manager's state. A command with kept logins restarts managers, and reconnects by itself.
+    // No failover: stale reads are of one manager's state, and a command with kept logins reconnects by itself, because
+    // it restarts managers.
     if (isStale || kept !== undefined) failover.pin();
     const named = isSsh ? { ...endpoint, address: reached.first.address } : endpoint;
     return withChannel(reached.first.channel, named, use, failover).finally(() => failover.close());
@@ -120,7 +121,7 @@ export async function withConnection<T>(
   }
   const socketPath = socketPathOf(address);
   const { callsSocketBeside, LocalChannel } = await import('@skep/adapter-grpc/local');
-  // The gRPC socket is alone if it is forwarded or mounted, or its process is of the previous release.
+  // The calls socket is missing if only the gRPC socket is forwarded or mounted, or under the previous release.
   const takesCalls = (await connectRefusal(callsSocketBeside(socketPath))) === undefined;
   if (takesCalls) return withChannel(new LocalChannel(socketPath), endpoint, use);
   const refusal = await connectRefusal(socketPath);
@@ -180,7 +181,7 @@ async function withChannel<T>(
         usage.needsManager = true;
         return onStaleRead === undefined ? control : withStaleReads(control, onStaleRead);
       },
-      // These two address one machine.
+      // Calls of `localNode` and `recovery` are meant for one machine, so they must not fail over.
       get localNode() {
         failover?.pin();
         return localNode;
@@ -236,8 +237,8 @@ const DENIED = 'permission denied';
 const SUDO_HINT = 'Only root can use this socket, so run swarmctl with sudo.';
 
 /**
- * Why nobody can be reached at a socket; undefined when somebody listens. Asked beforehand because gRPC would try again
- * for a while, and words it less clearly.
+ * Why a socket cannot be connected to, or undefined if a process listens. This is checked before gRPC connects, because
+ * gRPC would retry for a while, and its error is less clear.
  */
 function connectRefusal(socketPath: string): Promise<string | undefined> {
   return new Promise((resolve) => {

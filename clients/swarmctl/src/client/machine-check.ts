@@ -3,7 +3,7 @@ import { CliError } from '../cli/cli-error.ts';
 import { isListening, siblingSocket, withConnection } from './connection.ts';
 import { untilDaemonListens } from './local-processes.ts';
 
-/** Longer than the worker allows its trials. */
+/** Longer than the worker's own time limit for its checks. */
 const CHECK_DEADLINE_MS = 45_000;
 
 /**

@@ -20,7 +20,7 @@ export async function dialNode(connection: Connection, target: TunnelTarget): Pr
   return ByteStream.connect(call);
 }
 
-/** A connection that has `accepted` is used before the manager has accepted it. */
+/** Opens a connection. If that has `accepted`, it can be used at once, before the manager has accepted it. */
 type Connect = () => Promise<Duplex & { readonly accepted?: Promise<void> }>;
 
 /** One Docker Engine at its newest API version, with a connection for each request. Its errors are CliErrors. */
@@ -79,13 +79,13 @@ export class RemoteEngine extends EngineClient {
 
   protected refused(status: number, given: string): Error {
     const reason = given || `status ${status}`;
-    // A denial, or a cluster that cannot answer, is the manager's word and not an engine's.
+    // A 403 (denied) or a 503 (cluster unavailable) comes from the manager, not an engine, so it gets no prefix.
     const isManagers = given !== '' && (status === 403 || status === 503);
     return new CliError('failed', isManagers ? reason : `The Docker API refused the request: ${reason}`);
   }
 }
 
-/** For a stream that broke. */
+/** Throws the error of a broken stream as a lost connection. */
 export function rethrowAsLost(cause: unknown): never {
   throw lost(cause);
 }

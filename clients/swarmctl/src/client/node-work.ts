@@ -5,7 +5,7 @@ import { listServices, listTasks } from './listing.ts';
 
 interface NodeWork {
   readonly service: Service;
-  /** Those on the node. */
+  /** The service's tasks on the node. */
   readonly tasks: readonly Task[];
   /** One of them runs, and would not start again after a drain or a reboot. */
   readonly isUnrepeatable: boolean;

@@ -7,7 +7,7 @@ import { CliError } from '../cli/cli-error.ts';
 /** Any manager answers from its own memory. */
 const DEADLINE_MS = 10_000;
 
-/** Reads, and the lease of a deploy, which changes no service and ends by itself. */
+/** Calls that do not wait for the version check: reads, and a deploy's lease, which changes no service and expires. */
 const SENT_AT_ONCE = /^(get|list|beginDeploy)/;
 
 interface Clients {
@@ -16,7 +16,7 @@ interface Clients {
 
 type Call = (...args: unknown[]) => unknown;
 
-/** Clients whose calls with one answer throw CliError if the cluster does not fit. Writes wait for the check. */
+/** Wraps clients so that unary calls throw CliError if the cluster is too old or too new. Writes wait for the check. */
 export function withVersionCheck(clients: Clients): Clients {
   let checked: Promise<void> | undefined;
   const check = (): Promise<void> =>
@@ -27,7 +27,7 @@ export function withVersionCheck(clients: Clients): Clients {
       .then(mustFit, () => undefined));
   const guard = (service: string, name: string, call: Call): Call => {
     const { requestStream, responseStream } = services[service]?.[name] ?? {};
-    // "swarmctl version" asks for the manager's status, and must work with any.
+    // "swarmctl version" asks for the manager's status, and must work with a manager of any version.
     if (requestStream === true || responseStream === true || name === 'getManagerStatus') return call;
     if (!SENT_AT_ONCE.test(name)) return (...args) => check().then(() => call(...args));
     return (...args) => {

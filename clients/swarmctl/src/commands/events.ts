@@ -23,7 +23,7 @@ interface EventsFlags {
   readonly format?: string;
 }
 
-/** Between attempts to go on after the manager was lost. */
+/** The pause between attempts to resume after the connection to the manager was lost. */
 const RESUME_PERIOD_MS = 1_000;
 
 const KINDS: readonly ObjectKind[] = ['node', 'service', 'task', 'network', 'cluster', 'secret', 'config', 'volume'];
@@ -132,14 +132,14 @@ interface Following {
   readonly signal: AbortSignal;
 }
 
-/** Until Ctrl-C. When the manager is lost it goes on behind what was shown: nothing is missed or shown twice. */
+/** Prints events until Ctrl-C. After a lost connection it resumes, without missing or repeating any. */
 async function follow({ control, request, since, flags, terminal, signal }: Following): Promise<void> {
   let { sinceVersion } = since;
   let hasBegun = false;
   let isResuming = false;
   while (!signal.aborted) {
     try {
-      // Of a transaction whose last changes are still to come; all are told again when they do not.
+      // Holds a transaction's lines until it is complete, because a resumed stream sends all of it again.
       const lines: string[] = [];
       const wanted = sinceVersion === undefined ? { ...request, ...since } : { ...request, sinceVersion };
       for await (const response of control.watch(wanted, { signal })) {
@@ -154,7 +154,7 @@ async function follow({ control, request, since, flags, terminal, signal }: Foll
       }
     } catch (error) {
       if (signal.aborted) return;
-      // It could not even begin, or can't go on without a gap: the user decides.
+      // If the stream never began, or cannot resume without a gap, the user decides what to do.
       if (!hasBegun || !isLost(error)) throw error;
       if (!isResuming) {
         printLine(terminal.err, `warning: ${messageOf(error)} Resuming after version ${sinceVersion}.`);

@@ -79,7 +79,7 @@ async function readUrl(terminal: Terminal): Promise<string> {
   return (typed ?? new TextDecoder().decode(await terminal.readInputBytes(INPUT_BYTES_MAX))).trim();
 }
 
-/** The name of a request goes into the audit log. */
+/** Keeps a URL that was given in place of the name out of the audit log, which records a request's name. */
 function refuseUrlAsName(name: string): void {
   if (name.includes('/')) throw new CliError('usage', "Expected the receiver's name as the first argument, not a URL.");
 }

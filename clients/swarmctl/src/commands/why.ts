@@ -49,7 +49,7 @@ export function addWhy(program: Command, terminal: Terminal): void {
       try {
         await whyTask(connection, reference, flags, terminal);
       } catch (error) {
-        // As the beginning of an id it means a task before it means a service.
+        // An ID prefix is tried as a task first, and then as a service.
         if (found === undefined || !failedWith(error, 'not-found')) throw error;
         await whyService(connection, found, flags, terminal);
       }
@@ -91,7 +91,7 @@ async function whyService(
   for (const line of [headline, ...serviceLines(answer, nodeNamer(nodes), nowMs)]) printLine(terminal.out, line);
 }
 
-/** Each costs the leader a pass over all nodes, and the tasks of one service mostly wait for the same reason. */
+/** Each explanation costs the leader a pass over all nodes, and a service's tasks mostly wait for the same reason. */
 const EXPLAINED_TASKS_MAX = 5;
 
 async function explainService(
@@ -171,7 +171,7 @@ async function findService({ control }: Connection, reference: string): Promise<
   try {
     return (await control.getService({ reference }, READ)).service;
   } catch (error) {
-    // As the beginning of an id it may stand for several services, and for one task.
+    // An ID prefix that matches several services may still match exactly one task.
     if (failedWith(error, 'not-found') || failedWith(error, 'invalid-argument')) return undefined;
     throw error;
   }

@@ -11,7 +11,7 @@ import { run } from '../program.ts';
 const COMMANDS = ['service --help', 'stack --help', 'service ls', 'stack ls', 'node ls', 'status'];
 const COMPOSE =
   'services:\n  web:\n    image: "web:1"\n    ports: ["80:80"]\n    volumes: [data:/data]\nvolumes:\n  data:\n';
-/** With all that they contain. Empty answers have none of them. */
+/** The messages whose codecs are compiled explicitly, with nested ones, because the empty answers contain none. */
 const MESSAGES = ['Service', 'Task', 'Node', 'GetClusterResponse'];
 
 /** Runs the everyday commands without a manager and without output, so that a snapshot has their code compiled. */

@@ -19,7 +19,7 @@ import { findWrongMachine } from './node-address.ts';
 /** Longer than `init` and `join` take to check the machine and to give up. */
 const ENROL = { timeoutMs: 5 * 60_000 };
 
-/** Makes a machine the first manager of a cluster, and saves the context. Of a manager it only saves the context. */
+/** Makes a machine the first manager of a cluster, and saves the context. If it is a manager already, it only saves. */
 export async function createCluster(machine: Machine, chosen: ChosenContext, options: AddOptions): Promise<void> {
   const { name, store } = chosen;
   if (options.role === 'worker') {
@@ -159,7 +159,7 @@ async function enrol(machine: Machine, what: string, command: string, options: A
   for (const warning of warnings.split('\n').filter(Boolean)) progress.note(warning);
 }
 
-/** A context that reaches the cluster over SSH gets another way in, for when this machine is a manager. */
+/** Adds the machine to an SSH context's addresses, as another way in for when it is a manager. */
 function rememberMachine({ context }: ManagerEndpoint, machine: Machine): void {
   const saved = context?.store.read(context.name);
   if (context === undefined || saved === undefined || !('transport' in saved)) return;

@@ -61,7 +61,7 @@ function roleOf({ role, spec }: Node): NodeRole {
   return spec.role === 'worker' ? 'worker' : role;
 }
 
-/** Flags that ask a finished node to change are refused, and not ignored. */
+/** Throws CliError if the flags differ from the settings of a fully added node, instead of ignoring them. */
 function mustHaveSettings(
   node: Node,
   facts: MachineFacts,

@@ -28,7 +28,7 @@ export interface Settled {
 interface GateWait {
   readonly subject: string;
   readonly timeoutMs: number;
-  /** Begins the error at the deadline. */
+  /** The start of the error message if the deadline passes. */
   readonly problem: string;
   /** With this, the health must last, and pass the check. Otherwise one look is enough. */
   readonly settled?: Settled;
@@ -78,7 +78,7 @@ export class HealthGate {
     return withConnection(this.#options.endpoint, unlockKeyOf);
   }
 
-  /** For a manager that has just been restarted. */
+  /** Unlocks a manager that has just been restarted, and waits until it answers. */
   unlock(target: Target, key: string): Promise<void> {
     return waitUntil(this.#options, {
       subject: target.name,

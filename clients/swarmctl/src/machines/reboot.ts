@@ -18,7 +18,7 @@ import { waitUntil } from './steps.ts';
 
 /** "ufw limit" refuses the sixth connection in 30 s, and counts a refused one twice. At this pace a block ends. */
 const LOGIN_PERIOD_MS = 11_000;
-/** Far less than an evacuation lasts once its tasks have moved. */
+/** The time limit of the checks right before a reboot. It is far less than the evacuation mark then lasts. */
 const LAST_CHECK_MS = 60_000;
 const LIST_OWN_CONTAINERS = `timeout 10 docker ps --format '{{.Label "com.docker.swarm.task.id"}}/{{.Names}}' |
   sed -n 's,^/,,p'`;
@@ -27,7 +27,7 @@ export interface RebootOptions extends RollingOptions {
   readonly isOnlyIfRequired: boolean;
 }
 
-/** The machines to reboot. An unfinished reboot of all has left on each the boot IDs that they had then. */
+/** The machines to reboot. After an unfinished reboot of all, those with a new boot ID need no second one. */
 export function selectForReboot(targets: readonly Target[], isOnlyIfRequired: boolean): readonly Target[] {
   const before = targets.flatMap(({ facts }) => facts.rebootingFrom);
   const isDue = (bootId: string): boolean => !isOnlyIfRequired && (before.length === 0 || before.includes(bootId));

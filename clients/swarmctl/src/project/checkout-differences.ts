@@ -1,4 +1,4 @@
-// Revises the files that a checkout has in a folder by what the cluster has, and tells the user of the differences.
+// Adjusts the files that a checkout would send for a folder to what the cluster has, and reports the differences.
 import path from 'node:path';
 import {
   ancestorsOf,
@@ -61,7 +61,7 @@ export async function reviseReadOnly(
   const unfetched = await disk.unfetchedIn(source, gone);
   const mixed = new Set(own.filter((name) => !ignored.has(name)).map(parentOf));
   const isBuild = own.some((name) => ignored.has(name));
-  // A new build replaces the former one, which has folders of its own.
+  // Ignored files in the checkout are build output. That replaces the previous output, in folders that hold no sources.
   const {
     restored = [],
     replaced = [],
@@ -82,7 +82,7 @@ export async function reviseReadOnly(
   return toFileSet(entries.values());
 }
 
-/** Those that the set lacks, and has room for. */
+/** The names that the set lacks, except those below a path that is no longer a folder. */
 function goneFrom({ entries }: FileSet, names: readonly string[]): readonly string[] {
   const kinds = new Map(entries.map((one) => [one.path, one.kind]));
   const isFolder = (name: string): boolean => (kinds.get(name) ?? 'folder') === 'folder';

@@ -6,7 +6,7 @@ import type { MountPlan } from './mount-plan.ts';
 /** The mounts of one volume or host path. */
 interface MountedData {
   readonly uses: readonly HostMount[];
-  /** Those that decide for all of it, as opposed to a folder inside. */
+  /** The mounts whose policy applies to all of the data, as opposed to mounts of a folder inside. */
   readonly whole: readonly HostMount[];
   /** Why the stack's backups cannot cover it, if so. */
   readonly obstacle: string | undefined;

@@ -44,7 +44,7 @@ export async function reviseDeliveries(connection: Connection, plan: MountPlan, 
   }
 }
 
-/** Undefined if it has added a problem to the plan. */
+/** The file set to deploy for a delivery. Undefined after adding a problem to the plan. */
 async function revise(
   connection: Connection,
   plan: MountPlan,
@@ -82,7 +82,7 @@ async function revise(
   return reviseWritable(plan, disk, delivery, { previous, given, isFirstFill: !hasCopy && !isSilent });
 }
 
-/** The data of a removed node counts too, since a restore brings it back. */
+/** Whether a current copy is on a node that does not answer. A removed node counts, since a restore brings it back. */
 function hasSilentCopy({ facts }: MountPlan, volume: string): boolean {
   const found = facts.volumes.find(({ name }) => name === volume);
   return found?.state === 'node-removed' || found?.copies.some(({ stale, confirmed }) => !stale && !confirmed) === true;

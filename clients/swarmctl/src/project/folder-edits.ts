@@ -64,7 +64,7 @@ export function computeFolderEdits(facts: FolderFacts): FolderEdits {
   const isTracked = (name: string): boolean =>
     tracked && (sent.has(name) || unsent.has(name)) ? tracked.has(name) : wasTracked.has(name);
   const marked = withMarks(set, isTracked);
-  // Another ID would replace the tasks, which a file that Git has begun to track is not worth.
+  // If Git has only begun to track a file, the previous set stays, because a new set ID would replace the tasks.
   const isSame =
     deepEqual([set.entries, set.kept], [previous?.entries, previous?.kept]) && [...wasTracked].every(isTracked);
   return {
@@ -75,7 +75,7 @@ export function computeFolderEdits(facts: FolderFacts): FolderEdits {
   };
 }
 
-/** A later checkout cannot tell of a file that it lacks whether Git tracked it, so the set records that. */
+/** Records in the set which files Git does not track. A later checkout cannot tell that for a file that it lacks. */
 export function withMarks(set: FileSet, isTracked: (name: string) => boolean): FileSet {
   const names = filePathsIn(set);
   return names.some(isTracked) ? { ...set, untracked: names.filter((name) => !isTracked(name)) } : set;

@@ -16,7 +16,7 @@ export function findProjectRoot(project: string, home: string): string {
   return project;
 }
 
-/** Absolute paths. A folder stands for everything in it. */
+/** The absolute paths that Git ignores. A folder stands for everything in it. */
 export function listIgnored(root: string): Promise<readonly string[]> {
   return listPaths(root, LIST_IGNORED);
 }

@@ -134,7 +134,7 @@ function report(
   }
 }
 
-/** A missing path that is only read, or that belongs to the system, is a mistake. */
+/** Whether a missing host path may be created. One that is only read, or that belongs to the system, is a mistake. */
 function mayCreate(hosts: HostFacts, use: HostMount, isNowhere: boolean): boolean {
   const isFolder = hosts.findings.every(
     (one) => one.path !== use.source || (one.kind !== 'file' && one.kind !== 'special'),

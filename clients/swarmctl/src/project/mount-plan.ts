@@ -75,7 +75,7 @@ export class MountPlan {
     return /^~(\/|$)/.test(written) ? path.resolve(home, `.${written.slice(1)}`) : path.resolve(project, written);
   }
 
-  /** The hash keeps apart the paths that have the same letters, and the file's named volumes. */
+  /** A path's volume name. The hash tells apart paths with the same slug, and avoids the file's named volumes. */
   volumeName(written: string, kind: string): string {
     const { stack } = this.facts;
     const slug =
@@ -152,7 +152,7 @@ export class MountPlan {
     this.lines.push({ isNew, text: `${use.service}: ${use.path} at ${use.target} ${text}` });
   }
 
-  /** For what this deploy does, if that needs no action. */
+  /** Adds a line about something that this deploy does, and that needs no action from the user. */
   note({ service }: Pick<HostMount, 'service'>, text: string): void {
     this.lines.push({ isNew: true, text: `${service}: ${text}.` });
   }
@@ -161,7 +161,7 @@ export class MountPlan {
     this.warnings.add(`${place}: ${text}.`);
   }
 
-  /** For how the mount is set up, as opposed to what this deploy does with it. */
+  /** A warning about how the mount is set up, which later deploys need not repeat. */
   warnOnce(use: HostMount, text: string): void {
     this.warn(use, text);
     this.standing.set(`${use.place}: ${text}.`, `${use.service}: ${text}`);

@@ -7,7 +7,7 @@ import { FILL_RECORD_NAME, pathWithin, type SentEntry, type SentFile } from '@sk
 import { filterIgnored, findProjectRoot, listIgnored, listTracked, listUnfetched } from './git-files.ts';
 import { SizeLimit } from './size-limit.ts';
 
-/** They only keep a folder in Git, or are a file manager's. */
+/** Files that are no content: they only keep a folder in Git, or belong to a file manager. */
 export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.DS_Store'];
 /** In the data directories of PostgreSQL, MySQL, MariaDB, MongoDB, LevelDB, RocksDB and Prometheus. */
 const DATABASE_MARKER = /^(PG_VERSION|ibdata1|aria_log_control|WiredTiger|MANIFEST-\d{6}|chunks_head)$/;
@@ -31,7 +31,7 @@ interface Found {
   readonly reason?: string | undefined;
 }
 
-/** Its errors complete "cannot send ./path: ". */
+/** Reads the project's files. Its error messages continue the text "cannot send ./path: ". */
 export class ProjectDisk {
   /** By digest, a file with that content. */
   readonly locations = new Map<string, string>();
@@ -142,14 +142,14 @@ export class ProjectDisk {
     return { entries, left: found.flatMap(({ path: name, reason }) => (reason ? [{ path: name, reason }] : [])) };
   }
 
-  /** Blocking calls are the quickest, but the manager closes a connection whose pings stay unanswered. */
+  /** Yields to the event loop between blocking calls, since the manager disconnects if its pings go unanswered. */
   private async letOthersRun(): Promise<void> {
     if (performance.now() - this.busySinceMs < BUSY_MS_MAX) return;
     await nextTurn();
     this.busySinceMs = performance.now();
   }
 
-  /** Asks each repository about its own paths. */
+  /** The names that `ask` selects. It is called for each Git repository, with that repository's own paths. */
   private async select(
     source: string,
     names: readonly string[],
@@ -244,7 +244,7 @@ export class ProjectDisk {
   }
 }
 
-/** Only what does not depend on the umask of a usual checkout. Windows has no execute bit, so the content decides. */
+/** A file's mode, made independent of the usual umasks. Windows has no execute bit, so there the content decides. */
 export function sentModeOf(given: number, content: Buffer, platform: NodeJS.Platform): number {
   const isProgram = platform === 'win32' ? PROGRAM_HEADERS.some((one) => startsWith(content, one)) : given & 0o100;
   return (isProgram ? 0o755 : 0o644) & (given & 0o044 ? 0o777 : 0o700);

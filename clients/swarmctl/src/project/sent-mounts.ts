@@ -1,4 +1,4 @@
-// A read-only path of the project, which any node can have.
+// Plans the mount of a read-only project path, whose files can be sent to any node.
 import path from 'node:path';
 import { idOfSet } from '@skep/adapter-docker/transfer';
 import { ancestorsOf, pathWithin, type SentEntry, toFileSet } from '@skep/objects';
@@ -36,7 +36,7 @@ export async function planSent(
   }
   const scan = await disk.scan(use.source, false, [...points.keys()]);
   const entries = new Map<string, SentEntry>(scan.entries.map((entry) => [entry.path, entry]));
-  // The engine cannot create them in a read-only folder.
+  // Mount points are added to the sent files, because the engine cannot create them in a read-only folder.
   for (const [name, isFile] of points) {
     for (const folder of ancestorsOf(name))
       if (!entries.has(folder)) entries.set(folder, { path: folder, kind: 'folder' });

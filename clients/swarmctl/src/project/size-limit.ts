@@ -4,7 +4,7 @@ import { formatBytes, PROJECT_BYTES_MAX, PROJECT_FILES_MAX } from '@skep/objects
 
 /** Counting goes on this far past the limit, so that a large folder which comes late is the one that is named. */
 const COUNTED_MAX = 5 * PROJECT_FILES_MAX;
-/** An entry with this much of its folder is named in its place. */
+/** The refusal names an entry instead of its folder if the entry has this share of the folder's total. */
 const DOMINANT_SHARE = 0.9;
 
 const REMEDIES = {
@@ -31,7 +31,7 @@ export class SizeLimit {
     this.project = project;
   }
 
-  /** Throws if that is far past the limit. */
+  /** Counts an entry. Throws if the count is far past the limit. */
   add(entry: Counted): void {
     this.counted.set(path.join(entry.top, entry.name), entry);
     if (this.counted.size > COUNTED_MAX) this.check();

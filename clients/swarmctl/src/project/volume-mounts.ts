@@ -1,4 +1,4 @@
-// A path of the project that containers write to, with all of its mounts.
+// Plans the volume for a project path that containers write to, and all mounts of that volume.
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { idOfSet } from '@skep/adapter-docker/transfer';
@@ -98,7 +98,7 @@ export async function planVolume(
   planDefaultPolicy(plan, { uses: users, whole, obstacle });
 }
 
-/** An empty file or a database is there to be written. */
+/** Whether a file's pin can wait for the first write. An empty file or a database exists to be written, so cannot. */
 function mayPinOnWrite(users: readonly ProjectUse[], set: FileSet, running: ProjectMount | undefined): boolean {
   if (users.some(({ pin, policy }) => pin !== undefined || policy)) return false;
   const [file] = filesIn(set);

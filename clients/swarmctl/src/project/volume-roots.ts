@@ -16,7 +16,7 @@ export interface ProjectUse extends HostMount {
   readonly isFile: boolean;
   /** Undefined for a mount of sent files. */
   readonly root: VolumeRoot | undefined;
-  /** The file has only the mount of a folder above it. */
+  /** Not in the Compose file, which only mounts a folder above this path. */
   readonly isNested?: boolean;
 }
 
@@ -36,7 +36,7 @@ export function allHaveSubpaths({ facts }: MountPlan): boolean {
   );
 }
 
-/** Outer paths come first, so that inner ones find their volumes. */
+/** Gives each mount its volume, if it needs one. Outer paths go first, so that inner ones find their volumes. */
 export async function assignRoots(
   plan: MountPlan,
   disk: ProjectDisk,
@@ -90,7 +90,7 @@ export async function assignRoots(
   return uses;
 }
 
-/** A file that Git ignores, such as acme.json, is missing in other checkouts. */
+/** Whether the cluster has the path as a file. Other checkouts lack a file that Git ignores, such as acme.json. */
 function wasFile(plan: MountPlan, { source }: HostMount, roots: readonly VolumeRoot[]): boolean {
   return (
     roots.some((one) => one.isFile && one.source === source) ||

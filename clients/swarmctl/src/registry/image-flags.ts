@@ -9,7 +9,7 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 import { readRegistryAuth } from './docker-config.ts';
 
-/** A registry that is slower than this is one that does not answer: the service is made all the same. */
+/** A slower registry counts as not answering, and the service is written without a digest from it. */
 const RESOLVE_DEADLINE_MS = 10_000;
 
 export interface ImageFlags {
@@ -53,7 +53,7 @@ async function credentialsToSend(
   return registryAuth === undefined ? undefined : { registryAuth, registry };
 }
 
-/** Where a tag can be asked for. */
+/** What is needed to resolve a tag. */
 interface Resolvers {
   readonly terminal: Terminal;
   readonly connection: Pick<Connection, 'images'>;

@@ -39,7 +39,7 @@ import { changeEndpoint, changeRoutes } from './endpoint-changes.ts';
 /** Inputs besides the flags that are needed to build a spec. */
 export interface FlagContext {
   readonly environment: Environment;
-  /** What --env-file names, read. */
+  /** The lines of the --env-file files. */
   readonly envFileLines: readonly string[];
   /** From a network's name to its id, for the networks that --network-rm and --network-add name. */
   readonly networkIds: ReadonlyMap<string, string>;
@@ -201,7 +201,7 @@ function changePlacement(before: Placement | undefined, flags: FlagReader): Plac
   return before === undefined && isEmpty ? undefined : after;
 }
 
-/** Blanks do not make a rule another one. */
+/** Removes white space, which does not change a rule's meaning. */
 function canonicalRule(rule: string): string {
   return rule.replace(/\s+/g, '');
 }

@@ -11,7 +11,7 @@ interface ListFlag {
   readonly name: string;
   readonly short?: string;
   readonly value: string;
-  /** What is given to --NAME-rm, when that is less than was added. */
+  /** The placeholder for the argument of --NAME-rm, which can be just a part of the added value. */
   readonly removed: string;
   readonly what: string;
 }
@@ -254,7 +254,7 @@ export function addServiceFlags(command: Command, mode: FlagMode): void {
     for (const option of listOptions(flag, mode))
       command.addOption(option.helpGroup('Networking and repeatable options:'));
   }
-  // Docker has these under the same name everywhere.
+  // As in Docker, these flags have the same names in `create` and `update`.
   command.addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option').helpGroup('Container:'));
   const reset = mode === 'update' ? '; RESET to clear the list' : '';
   command.addOption(

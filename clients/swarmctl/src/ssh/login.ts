@@ -8,7 +8,7 @@ import { findSharing, identifySocket, inTurn, retire, type Sharing } from './sha
 const SHARED_SILENCE_MS = 3_000;
 /** "ufw limit" refuses the sixth connection in 30 s. Refused ones count too, so trying sooner prolongs the block. */
 const RATE_LIMIT_S = 31;
-/** By the machine itself, or as a jump host reports it. */
+/** Matches a connection that the machine refused, as ssh or a jump host reports it. */
 const REFUSED = /(port \d+|connect failed): Connection refused/;
 const CANNOT_SHARE = /muxserver_listen|unix_listener|Failed to connect to new control master/;
 

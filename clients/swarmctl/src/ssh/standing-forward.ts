@@ -9,7 +9,7 @@ import { speaksFirst } from './relay.ts';
 import { settingOf } from './settings.ts';
 import { control, type Sharing } from './sharing.ts';
 
-/** After this long, a session finds out whether the login or the manager is at fault. */
+/** Without a greeting by then, an SSH session is tried, which shows whether the login or the manager is at fault. */
 const SILENCE_MS = 1_000;
 
 export class StandingForward {
@@ -30,8 +30,8 @@ export class StandingForward {
   }
 
   /**
-   * A connection on which the manager has greeted. Otherwise the socket is removed. OpenSSH does not set the same
-   * forwarding up twice, so an sshd that refuses it is asked once for each login.
+   * Connects and waits for the manager's greeting. Without one, it removes the local socket and returns undefined.
+   * OpenSSH does not set the same forwarding up twice, so an sshd that refuses it is asked once for each login.
    */
   async dial({ signal, onSpawn }: LoginOptions & { readonly signal: AbortSignal }): Promise<Duplex | undefined> {
     if (!existsSync(this.#localPath)) return undefined;

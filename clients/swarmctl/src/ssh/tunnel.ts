@@ -156,7 +156,7 @@ async function forward(localPath: string, there: FarEnd, options: DialOptions): 
   }
   const triedUntil = performance.now() + LOGIN_TIMEOUT_MS;
   while (end === '' && !signal.aborted) {
-    // ssh takes connections at its end of the tunnel whatever is at the other.
+    // ssh accepts local connections even if nothing listens at the remote end, so only a greeting proves the tunnel.
     let isOpen = false;
     const socket = addAbortSignal(
       signal,

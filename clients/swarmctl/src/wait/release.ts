@@ -10,7 +10,7 @@ import { poll } from './poll.ts';
 import { type Awaited, ServiceWatch } from './service-watch.ts';
 import type { WaitOptions } from './wait.ts';
 
-/** However short the release's timeout is, the client outlasts an election. */
+/** The least time that the client waits for an answer, so that it outlasts an election whatever the timeout is. */
 const SILENCE_MS_MIN = 30_000;
 
 /**

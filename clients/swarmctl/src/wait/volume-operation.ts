@@ -79,7 +79,7 @@ export async function latestOperation({ volumeOperations }: Connection, name: st
   throw new CliError('unreachable', 'The manager closed the connection without an answer. Try again.');
 }
 
-/** For an operation that the command does not follow to its end. */
+/** Describes an operation that the command does not follow to its end. */
 export function describeOngoing(operation: VolumeOperation): string {
   const [name = ''] = operation.volumes;
   return (

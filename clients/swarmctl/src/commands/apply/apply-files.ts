@@ -38,7 +38,7 @@ export async function readFiles(
   return { files, problems };
 }
 
-/** A file that may not be read is not missing. */
+/** Whether the file does not exist. A permission error does not count. */
 function isMissing(file: string): Promise<boolean> {
   return stat(file).then(
     () => false,

@@ -97,7 +97,7 @@ function describeRotation(rotation: RootRotation, nodes: readonly Node[]): reado
   const nameOf = nodeNamer(nodes);
   const lines = WAITS.flatMap(([wait, text]) => {
     const names = (waiting.get(wait) ?? []).map(({ id }) => nameOf(id)).sort();
-    // These only wait for the managers.
+    // Until the rotation renews workers, those that await renewal only wait for the managers, and are not named.
     if (names.length === 0 || (wait === 'renewal' && !rotation.renewsWorkers)) return [];
     return [`  Waiting for ${nameSome(names, NAMES_SHOWN_MAX)}: ${text}.`];
   });

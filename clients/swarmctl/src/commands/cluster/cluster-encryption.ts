@@ -67,7 +67,7 @@ function awaitSwitch(connection: Connection, terminal: Terminal, enabled: boolea
   });
 }
 
-/** For encryption that was on already. The leader probes the tunnels only while it turns encryption on. */
+/** Checks the tunnels if encryption was on already, because the leader probes them only while it turns it on. */
 async function mustCarryTraffic(connection: Connection): Promise<void> {
   const findBroken = async (): Promise<readonly NetworkFinding[]> =>
     (await findNetworkErrors(connection)).filter(isBrokenPath);

@@ -18,7 +18,7 @@ import { listServices, listTasks, READ } from '../../client/listing.ts';
 import { followOperation, latestOperation } from '../../wait/volume-operation.ts';
 import { poll } from '../../wait/poll.ts';
 
-/** A worker looks at its files every second. */
+/** Long enough for a worker to report a write. It checks its files every second. */
 const WRITE_REPORT_MS = 3_000;
 const STOP_WAIT_MS = 120_000;
 
@@ -26,7 +26,7 @@ export function listPinnedVolumes(connection: Connection): Promise<readonly Loca
   return forWarning(mustListPinnedVolumes(connection));
 }
 
-/** For warnings only, so a manager that does not answer counts as having none. */
+/** The items of a listing that only serves a warning. Empty if the call fails. */
 export async function forWarning<T>(listing: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await listing;
@@ -105,8 +105,8 @@ export function warnOfStrandedVolumes(
 }
 
 /**
- * Moves the node's volumes one after the other. Throws CliError, after trying all, if any is left. A move that leaves a
- * service unhealthy ends it at once, because the next one could stop another member.
+ * Moves the node's volumes one after the other. Throws CliError, after trying all, if any is left. It stops at once if
+ * a move leaves a service unhealthy, because the next move could stop another member of the same application.
  */
 export async function moveVolumesAway(connection: Connection, node: Node, terminal: Terminal): Promise<void> {
   const handled = new Set<string>();
@@ -169,7 +169,7 @@ async function listMovesFrom(
 /** The volumes whose data is on one node. */
 export async function mustListPinnedVolumes({ volumePins }: Connection): Promise<readonly LocalVolume[]> {
   const { volumes } = await volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
-  // A host path that nothing mounts is the node's own again.
+  // A pinned host path that no service mounts any more is just a path of its node, and is left out.
   return volumes
     .filter((one) => one.nodeId !== '' && isOnNodeDisk({ ...one, noCopy: false, subpath: '' }))
     .filter((one) => hostPathOf(one) === undefined || one.services.length > 0);

@@ -78,7 +78,7 @@ async function update(
     const { service } = await control.getService({ reference }, READ);
     const known = { ...outside, assignedPorts: service.endpoint.ports };
     const changed = changeServiceSpec(withUpdateOnlyFlags(service.spec, flags), flags, known);
-    // Only an image that was named is asked for: nothing else of an update may bring in another one.
+    // The tag is resolved only with --image, so that no other update can change the image.
     const spec =
       flags.text('image') === undefined ? changed : await resolveSpecImage(changed, images, { terminal, connection });
     const registryCredentials = await readImageCredentials(spec.task.container.image, images, terminal);
@@ -93,21 +93,21 @@ async function update(
   });
 }
 
-/** From what the user called them to their ids, which stored specs name them by. */
+/** Maps the user's network references to IDs, which stored specs use. */
 async function resolveNetworks(
   { control }: Connection,
   references: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const ids = new Map<string, string>();
   for (const reference of references) {
-    // Those that every engine has stand in specs by their names.
+    // Specs refer to an engine's predefined networks by name.
     const isOurs = !isPredefinedNetwork(reference);
     ids.set(reference, isOurs ? (await control.getNetwork({ reference }, READ)).network.id : reference);
   }
   return ids;
 }
 
-/** What `service create` says with its arguments, or has no use for. */
+/** Applies the flags that `service create` lacks: --image, --args and --force. */
 function withUpdateOnlyFlags(spec: ServiceSpec, flags: FlagReader): ServiceSpec {
   const { task } = spec;
   return {

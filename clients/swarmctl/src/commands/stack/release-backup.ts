@@ -11,7 +11,7 @@ const BUSY_PAUSE_MS = 200;
 
 interface ReleaseBackup {
   readonly stack: string;
-  /** That of the deploy's lease. */
+  /** The token of the deploy's lease. */
   readonly deployToken: string;
   readonly quiet: boolean;
 }
@@ -31,7 +31,7 @@ export async function backUpBeforeRelease(
       return undefined;
     }
     const { parameters, unhealthy } = await followOperation(connection, operation, terminal, { quiet, shown });
-    // The deploy may be what repairs that service.
+    // An unhealthy service is only a warning, because the deploy may be what repairs it.
     if (unhealthy !== undefined) warn(terminal, unhealthy);
     printLine(terminal.out, `backup ${parameters['backup'] ?? ''}: taken`);
     return parameters['backup'];
@@ -43,7 +43,7 @@ export async function backUpBeforeRelease(
   }
 }
 
-/** Waits for any other operation on the stack's volumes first. */
+/** Starts the backup, after waiting for any other operation on the stack's volumes. */
 function start(
   connection: Connection,
   { stack, deployToken, quiet }: ReleaseBackup,

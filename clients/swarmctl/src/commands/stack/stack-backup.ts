@@ -117,7 +117,7 @@ export function addStackVerify(parent: Command, terminal: Terminal): void {
   });
 }
 
-/** Prints the result of each. One that fails does not end the wait for the others. */
+/** Prints the result of each verification. One that fails does not end the wait for the others. */
 async function followVerifications(
   connection: Connection,
   backup: StackBackup,

@@ -31,7 +31,7 @@ export class StackBuilder {
     this.api = RemoteEngine.ofCluster(connection).forStack(stack);
   }
 
-  /** `lastName` is that of the build which may be kept. */
+  /** Builds the image, or keeps the last build, named `lastName`, if another node made it from the same inputs. */
   async buildOrKeep(build: StackBuild, lastName: string, options: BuildOptions): Promise<StackImage> {
     const [nodeId, last] = await Promise.all([this.findId('/build/node'), this.findLastBuild(lastName)]);
     const imageIdOf = async (name: string): Promise<string | undefined> =>

@@ -62,7 +62,7 @@ interface Deploy {
 interface Outcome {
   readonly newest?: StackRevision;
   readonly fallbackNumber?: number;
-  /** In place of those, if the deploy has left no revision: an earlier one whose errors continue. */
+  /** Set instead of those two if the deploy has left no revision: an earlier one whose 5xx answers continue. */
   readonly failed?: StackRevision;
   /** Set if the deploy has taken a backup. */
   readonly backupId?: string;
@@ -98,7 +98,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
         deploy(connection, { input, flags, waiting, warnings }, terminal),
       );
     } finally {
-      // Any that are still held may explain why the deploy did not get as far as counting them.
+      // Warnings that are still held back are printed, because they may explain why the deploy ended early.
       warnings.printAllBut([]);
     }
   });
@@ -111,7 +111,7 @@ async function deploy(
 ): Promise<void> {
   const sources = { address: connection.address, folder: input.folders.project, message: flags.message };
   const origin = await readOrigin(sources, terminal);
-  // Standing warnings are held until the answer comes, so nothing needs to wait for it.
+  // Not awaited: warnings that an earlier deploy may have shown are held back until this answer comes.
   void readKnownWarnings(connection, input.stack).then((digests) => warnings.printAllBut(digests));
   const request = await toStackRequest(connection, input, flags, terminal);
   const outcome: Outcome = {};
@@ -176,7 +176,7 @@ export function revisionOptionsOf(
   };
 }
 
-/** Empty if the manager has no history or does not show it. The deploy's own calls report what matters of that. */
+/** The digests of the warnings that earlier deploys showed. Empty on any error, which the deploy's own calls report. */
 async function readKnownWarnings({ stacks }: Connection, stack: string): Promise<readonly string[]> {
   const listed = await stacks.listRevisions({ stack, withWarnings: true }, READ).catch(() => undefined);
   return listed?.warnings?.items ?? [];
@@ -231,7 +231,7 @@ async function goBack(
   return [codeAdvice, ...dataAdvice].join('\n');
 }
 
-/** Services whose updates were rolled back by their own settings may have left nothing for a rollback to do. */
+/** Names the rollback command, unless the services' own update settings have already rolled everything back. */
 async function adviseOnCode({ stacks }: Connection, stack: string, number: number): Promise<string> {
   const left = await stacks.getRevisionChanges({ stack, number, asRollback: true }, READ).catch(() => undefined);
   if (left?.known === true && left.services.length === 0)

@@ -18,7 +18,7 @@ import {
 import { printComposeFile } from './stack-config.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
-/** Without --format, each is shown only if a revision has something for it. */
+/** Without --format, each of these columns is shown only if some revision has a value in it. */
 const OPTIONAL_COLUMNS = Object.entries({
   COMMIT: ({ origin }: StackRevision) => describeCommit(origin),
   MESSAGE: ({ origin }: StackRevision) => origin?.message ?? '',
@@ -104,7 +104,7 @@ async function readChanges(stacks: Connection['stacks'], revision: StackRevision
   const changes = await stacks
     .getRevisionChanges({ stack, number, asRollback: false }, READ)
     .catch((error: unknown) => {
-      // A deploy has just pushed it out of the history.
+      // A deploy has just pushed the revision out of the history.
       if (!failedWith(error, 'not-found')) throw error;
     });
   return changes?.known === true ? summariseChanges(stack, changes.services) : undefined;

@@ -57,7 +57,7 @@ export async function buildImages(
         warn: warnOnce,
       });
       const pinned = pinnedName(build.image, image.imageId);
-      // A build can refer to another only by name. No deploy looks for this tag alone.
+      // Even a plan tags an image that another build needs, since builds refer by name. No deploy finds it by this tag.
       if (!isPlan || needed.has(build.service)) await builder.pin(image, pinned);
       built.set(build.service, pinned);
     } catch (error) {
@@ -112,7 +112,7 @@ export async function findBuiltImages(
     }
     const defaultName = `${stack}-${build.service.slice(stack.length + 1)}`;
     if (build.image.toLowerCase() !== defaultName.toLowerCase()) return [];
-    // A registry's image of this name would be somebody else's.
+    // The default image name must not be pulled: a registry's image of that name would be somebody else's.
     images.set(build.service, build.image);
     if (imageId !== '' || (!isForeign && (await isOnAnyNode(connection, build.image)))) return [];
     const problem = `the image ${build.image} has not been built${isForeign ? ' by this stack' : ''}`;
@@ -122,8 +122,8 @@ export async function findBuiltImages(
 }
 
 /**
- * The ID of the stack's last build with these settings, if any. The image that the name means stands in for it if that
- * came from elsewhere, as by "docker tag" or from another stack, and no different build of the file has the name.
+ * The ID of the stack's last build with these settings, if any. The image that has the build's name is used instead if
+ * it came from elsewhere, as by "docker tag" or from another stack, and no different build in the file has that name.
  */
 async function chooseBuild(
   connection: Connection,

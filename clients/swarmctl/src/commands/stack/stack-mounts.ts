@@ -130,7 +130,7 @@ function runsAsConfigs({ stack, folders }: StackInput, running: MountFacts['runn
   });
 }
 
-/** Only admins may ask, and only they may add a bind mount. */
+/** What the nodes have at these paths. Empty for users other than admins, who may not add a bind mount anyway. */
 async function inspect({ volumePins }: Connection, all: readonly string[]): Promise<readonly HostPathFinding[]> {
   const paths = [...new Set(all)].filter(isCheckablePath);
   try {

@@ -26,7 +26,7 @@ export async function toStackRequest(
   const refuse = (problems: readonly Problem[]): void => {
     if (problems.length > 0) rethrowProblems(flags.isPlan ? 'plan' : 'deploy')(new DeployError(problems));
   };
-  // First, because a build would give its name to an image that lacks the value.
+  // Checked before building, or an image built without a variable's value would get the build's name.
   refuse(await findLostVariables(connection.control, connection.stacks, { ...given, file: given.config }));
   const { input, ...mounted }: MountedStack =
     given.hostMounts.length > 0 || flags.overwrite

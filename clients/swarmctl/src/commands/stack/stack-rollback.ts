@@ -101,7 +101,7 @@ async function findUndoneBackup({ stacks }: Connection, rollback: StackRevision)
   return listed?.revisions.findLast(({ cause, number }) => cause === 'deploy' && number > restoredNumber)?.backupId;
 }
 
-/** `target` is the end of the command line. */
+/** Says how to roll back with the backup's data. `target` is the end of the suggested command line. */
 export function adviseOnData(backupId: string, target: string): string {
   return (
     `Backup ${backupId} has the data from before the release. ` +

@@ -71,7 +71,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
   });
 }
 
-/** The project's service comes first, and the start of an ID does not count: "db" could be one. */
+/** Finds a service by name, first in the current project. ID prefixes are not matched, because "db" could be one. */
 async function findService({ control }: Connection, given: string, terminal: Terminal): Promise<string> {
   const names = (await listServices(control)).map(({ service }) => service.spec.annotations.name);
   const project = await findProjectName(terminal);
@@ -92,7 +92,7 @@ function stopSignalOfCommand(): string {
   return fstatSync(0).isCharacterDevice() ? 'SIGINT' : 'SIGTERM';
 }
 
-/** Removes the job afterwards, unless only the connection has ended. The leader removes one that stays. */
+/** Attaches to the job and then removes it, unless only the connection has ended. The leader removes leftovers. */
 async function follow(
   connection: Connection,
   { id, spec }: Service,

@@ -124,7 +124,7 @@ function describePlan({ changes, takesBackup, restoresOnFailure }: Upgrade): rea
   return [...lines, `A backup is taken first.${failure}`];
 }
 
-/** A stack's failure does not keep the others from their turn. */
+/** Upgrades the stacks one at a time, and continues after one has failed. */
 async function upgradeAll(
   connection: Connection,
   upgradeOne: (stack: string) => Promise<Result>,

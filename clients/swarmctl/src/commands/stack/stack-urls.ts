@@ -7,7 +7,7 @@ import { renderColumns } from '../../output/formatting/table.ts';
 import { addressRows, type StackAddresses } from '../../output/services/stack-addresses.ts';
 import type { WaitOptions } from '../../wait/wait.ts';
 
-/** Ends a release that has succeeded. Like its progress, this goes to standard error, and cannot fail it. */
+/** Prints the stack's URLs to standard error after a successful release. A failed read is only a warning. */
 export async function printUrls(
   connection: Connection,
   stack: string,

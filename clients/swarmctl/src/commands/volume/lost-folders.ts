@@ -1,4 +1,4 @@
-// A lost node's volumes that have the project's files and no backup. A new one gets those files like the first did.
+// Refills a lost node's volumes from the project's files, if they were first filled that way and have no backup.
 import type { LocalVolume } from '@skep/contracts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -7,8 +7,8 @@ import { listServices, READ } from '../../client/listing.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 
 /**
- * Releases such volumes, and returns the others. One stays if another node has a copy to adopt, or if its services have
- * to wait for the node anyway.
+ * Releases the lost volumes that can be refilled, and returns the others. A volume is not released if another node has
+ * a copy to adopt, or if its services have to wait for the lost node anyway.
  */
 export async function refillFolders(
   { control, backups, volumePins }: Connection,

@@ -12,7 +12,7 @@ import { findProjectName } from '../stack/stack-project.ts';
 export const VOLUME_ARGUMENT = "Volume name, or its key or path in this folder's Compose file";
 export const VOLUMES_ARGUMENT = "Names, IDs, or keys or paths in this folder's Compose file";
 
-/** `stale` also reads from a manager without a leader. A `change` says which volume a key or path means. */
+/** `stale` also reads from a manager without a leader. `change` prints which volume a key or path stands for. */
 type Use = 'read' | 'stale' | 'change';
 
 /**
@@ -73,7 +73,7 @@ function matchesOf(volumes: readonly LocalVolume[], text: string, home: string):
   return volumes.filter(({ key = '' }) => /^[./~]/.test(key) && normalised(key) === normalised(text));
 }
 
-/** The start of an ID does not count, because a key can be one by chance. */
+/** Whether a cluster volume has this name. ID prefixes are not matched, because a volume's key can be one by chance. */
 async function isClusterVolume({ control }: Connection, reference: string): Promise<boolean> {
   try {
     const { volume } = await control.getVolume({ reference }, READ);

@@ -26,8 +26,8 @@ import type { ComposeProject, Container } from './project.ts';
 import type { FolderCopy } from './record.ts';
 
 /**
- * Prints CONTENT, two spaces, a path and a NUL for each of the paths on stdin that it has. With an argument, it first
- * lists that many of all its files, without their content.
+ * For each existing path on stdin, prints its digest or link target, two spaces, the path and a NUL. With a number as
+ * its argument, it first lists up to that many of the folder's files, with "unread" in place of a digest.
  */
 const LIST = `
 cd /from
@@ -74,7 +74,7 @@ function mountPointsIn(folder: string, { task: { container } }: ServiceSpec): re
   return targets.flatMap((target) => pathWithin(cleanPath(folder), target) || []);
 }
 
-/** `found` has the server's content by path. In a writable mount, its further files and its databases are data. */
+/** The paths that differ from `found`, the server's content. Extra files and databases count only if `isSent`. */
 export function findDifferingFiles(
   set: FileSet,
   found: ReadonlyMap<string, string>,

@@ -47,15 +47,16 @@ fi
 rsync "$@"`;
 const LIVE_PASS = `${PASS} || code=$?; sync -f /volume; exit \${code:-0}`;
 
-/** A file with the digest of `sent` is left to the deploy, so that it does not count as written. Prints the time. */
+/** Prints the time. A file whose digest is `$sent` is deleted: the deploy sends it, so it does not count as written. */
 const FINAL_PASS = `${PASS}
 [ -z "$sent" ] || [ "$(sha256sum <"$new")" != "$sent  -" ] || rm "$new"
 rm -f "$mark"; sync -f /volume; date +%s%3N`;
 
 /**
- * Somebody may have used the old folder meanwhile, as for a dump or a "git pull". What only they may have changed
- * stays, which is all of a changed subfolder, because moving one leaves the times of its files. If the stack has
- * changed a file too, their version gets a second name, which is printed. A single file is a mount point here.
+ * Copies the volume back to the old folder, which somebody may have used meanwhile, as for a dump or a "git pull".
+ * Files that changed only there stay. So does all of a changed subfolder, because a move keeps the times of its files.
+ * If a file changed on both sides, the old folder's version gets a second name, which is printed. A single file is a
+ * mount point here, so it is overwritten in place.
  */
 const COPY_BACK = `
 is_new() { [ -n "$(find "$1" -maxdepth 0 -newermt "@$since")" ]; }
@@ -106,17 +107,17 @@ export async function measureCopy(engine: NodeEngine, copy: FolderCopy): Promise
   return { isFile: kind === 'file', sizeBytes, neededBytes, roomBytes: Number(room) };
 }
 
-/** While the containers run. */
+/** A pass of the copy while Compose's containers still run. */
 export async function copyLive(engine: NodeEngine, copy: FolderCopy): Promise<void> {
   await run(engine, copy, LIVE_PASS, { writes: 'volume', tolerated: PARTIAL_CODES });
 }
 
-/** Once they have stopped. Resolves with the node's time at its end. */
+/** The final pass, once the containers have stopped. Resolves with the node's time at its end. */
 export async function copyRest(engine: NodeEngine, copy: FolderCopy, sentDigest = ''): Promise<number> {
   return Number(await run(engine, copy, FINAL_PASS, { writes: 'volume', environment: { sent: sentDigest } }));
 }
 
-/** `copiedAtMs` is the time of `copyRest`. Resolves with the files that it has set aside. */
+/** Copies the volume back to the old folder. `copiedAtMs` is from `copyRest`. Resolves with the files set aside. */
 export async function copyBack(engine: NodeEngine, copy: FolderCopy, copiedAtMs: number): Promise<readonly string[]> {
   const { dir, base: name } = posix.parse(copy.source);
   const places = [
@@ -129,7 +130,7 @@ export async function copyBack(engine: NodeEngine, copy: FolderCopy, copiedAtMs:
   return (stdout.match(/.+/g) ?? []).map((one) => copy.source + one);
 }
 
-/** The time was rounded down. */
+/** Adds a millisecond, because `timeMs` was rounded down. */
 function secondsOf(timeMs: number): string {
   return String((timeMs + 1) / 1000);
 }

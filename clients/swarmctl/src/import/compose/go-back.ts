@@ -51,7 +51,7 @@ export function hasNewerVolumes(record: ImportRecord | undefined): boolean {
   return record?.phase === 'switched' || record?.phase === 'done';
 }
 
-/** As by "docker compose down" or a prune. */
+/** Whether any of the recorded containers has been removed, as by "docker compose down" or a prune. */
 export function areRemoved({ project, records }: ImportContext): boolean {
   return (records.record?.containers.length ?? 0) > project.containers.length;
 }

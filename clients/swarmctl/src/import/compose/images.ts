@@ -12,7 +12,7 @@ export interface KeptImage {
   readonly imageId: string;
   /** For the service's spec. */
   readonly image: string;
-  /** What the stack must know the image by, as after a build or a push. Empty for a registry's image. */
+  /** The names that the image needs in the cluster, as after a build or a push. Empty for a registry's image. */
   readonly names: readonly string[];
 }
 
@@ -36,7 +36,7 @@ function repositoryOf(reference: string): string | undefined {
   return listedImageName(reference.replace(/@.*/, ''))?.replace(/:[^/]*$/, '');
 }
 
-/** A name that is set through the cluster holds on every node, also for their other Compose projects. */
+/** Finds names that a node uses for another image. Setting a name affects every node, and its Compose projects. */
 export async function findTakenNames(connection: Connection, images: readonly KeptImage[]): Promise<readonly string[]> {
   const { nodes } = await listNodes(connection.control);
   const ready = nodes.filter((node) => node.status.state === 'ready' && hasWorker(node));
@@ -51,7 +51,7 @@ export async function findTakenNames(connection: Connection, images: readonly Ke
   return (await Promise.all(asked)).flat();
 }
 
-/** The containerd store, whose IDs are digests, forgets a digest when the last name of its image moves on. */
+/** Tags the image: the containerd store, whose IDs are digests, forgets the digest of an image without names. */
 export async function keepDigest(engine: NodeEngine, { image, imageId }: KeptImage): Promise<void> {
   if (!image.endsWith(`@${imageId}`)) return;
   const query = { repo: repositoryOf(image), tag: buildTagOf(imageId) };

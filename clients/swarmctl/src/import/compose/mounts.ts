@@ -36,7 +36,7 @@ function kindOf(old: EngineMount, { type, source, project }: Mount): 'named' | '
   return project && (source === '' ? 'sent' : 'copied');
 }
 
-/** The places that these mounts fill, without those that another one has inside it. */
+/** The copies that fill these mounts' volumes, without those that the copy of an outer folder includes. */
 export function toCopies(pairs: readonly Pick<Paired, 'old' | 'mount'>[]): readonly FolderCopy[] {
   const all = pairs.map(({ old, mount }) => ({
     path: mount.project?.path ?? '',

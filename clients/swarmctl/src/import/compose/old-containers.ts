@@ -6,7 +6,7 @@ import { get, type NodeEngine, waitUntil } from '../engines.ts';
 import { type ComposeProject, type Container, type ContainerJson, networksOf } from './project.ts';
 import type { OldNetwork } from './record.ts';
 
-/** Some versions of Compose refuse a network whose key is not the one in the file, and quote the key. */
+/** A fence network's Compose key. Some versions of Compose refuse a network with a wrong key, and print this text. */
 const FENCE_KEY = 'Skep runs this project now. To go back, run: swarmctl import compose --undo';
 
 /** A start is repeated for this long, because the node releases the stack's ports after its tasks. */
@@ -37,7 +37,7 @@ export async function fenceNetworks({ engine, networks }: ComposeProject): Promi
   await Promise.all(networks.map(fence));
 }
 
-/** Undoes both, from any point, and starts the containers that ran. Throws CliError if one of them fails. */
+/** Undoes `stopContainers` and `fenceNetworks`, from any point. Throws CliError if a container that ran fails. */
 export async function restoreContainers({ engine, containers, networks }: ComposeProject): Promise<void> {
   for (const network of networks) await restoreNetwork(engine, network, containers);
   for (const { Id, restartPolicy } of containers) await setRestartPolicy(engine, Id, restartPolicy);
@@ -100,7 +100,7 @@ function conditionOf(dependent: Container, other: Container): string | undefined
   return found && (found[1] ?? 'service_started');
 }
 
-/** Acts on as many at a time as the order allows. It rejects only when none is at work any more. */
+/** Calls `act` on each container, as many at a time as the order allows. Rejects only once all calls have ended. */
 async function inOrder(
   containers: readonly Container[],
   comesAfter: (one: Container, other: Container) => boolean,

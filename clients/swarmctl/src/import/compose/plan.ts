@@ -161,7 +161,7 @@ function nameOf({ Names }: ListedContainer): string {
   return Names[0]?.slice(1) ?? '';
 }
 
-/** Needs the node's disks, and the cluster's volumes unless they are those of an interrupted import. */
+/** Obstacles in the node's files and free space, and in `volumes`, which omits those of an interrupted import. */
 export function dataObstacles(
   { engine, folder }: ProjectFacts,
   measured: ReadonlyMap<FolderCopy, Measurement>,

@@ -63,7 +63,7 @@ export interface Container extends ContainerJson {
   /** These two are as they were before the import. */
   readonly runs: boolean;
   readonly restartPolicy: object;
-  /** Undefined if the engine no longer has it. */
+  /** Undefined if the engine no longer has the image. */
   readonly image: ImageJson | undefined;
 }
 
@@ -80,13 +80,13 @@ export interface ComposeProject {
   readonly folder: string;
   /** Ordered by replica. */
   readonly containers: readonly Container[];
-  /** Those that Compose has created for it. */
+  /** The networks that Compose has created for the project. */
   readonly networks: readonly OldNetwork[];
   /** The node's other containers, including those of "docker compose run". */
   readonly others: readonly ListedContainer[];
 }
 
-/** A record decides the node, and has the settings that the import has changed. */
+/** Finds the project's node and containers. A `record` names the node, and has the settings from before the import. */
 export async function findProject(
   connection: Connection,
   name: string,

@@ -43,7 +43,7 @@ export interface ImportRecord {
   /** By name, because a stray "docker compose up" can replace one, although it cannot start it. */
   readonly containers: readonly { readonly name: string; readonly runs: boolean; readonly restartPolicy: object }[];
   readonly networks: readonly OldNetwork[];
-  /** Those that stay in place. */
+  /** The volumes that stay in place, and need no copy. */
   readonly volumes: readonly string[];
   readonly copies: readonly FolderCopy[];
   /** When the last pass of the copies ended, by the node's clock. */

@@ -31,7 +31,7 @@ export interface ImportContext {
 
 export interface Survey extends ImportPlan {
   readonly input: StackInput;
-  /** Its services are marked as importing. */
+  /** The deploy request, with `asImporting` applied to its services. */
   readonly request: Awaited<ReturnType<typeof toStackRequest>>;
   readonly images: readonly KeptImage[];
   readonly deliveries: readonly Delivery[];
@@ -111,7 +111,7 @@ function adapt(input: StackInput, project: ComposeProject, images: ReadonlyMap<s
   };
 }
 
-/** Adds or removes what starts a service where its containers were, and with their anonymous volumes. */
+/** Adds or removes the constraint to the project's node, and the label that hands over its anonymous volumes. */
 export function asImporting(spec: ServiceSpec, project: ComposeProject, adds: boolean): ServiceSpec {
   const { [IMPORTED_FROM_LABEL]: _, ...others } = spec.annotations.labels;
   const ids = containersOf(project, spec).map(({ Id }) => Id);

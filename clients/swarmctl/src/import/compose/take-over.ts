@@ -61,7 +61,7 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
   await deploy(context, found, { ...found.request, prepare }, { message, onWritten }).finally(written.resolve);
 }
 
-/** Makes the stack what its file says. That restarts nothing, and gives later rollbacks a revision without the ties. */
+/** Deploys the stack without what `asImporting` added. That restarts nothing, and gives rollbacks a clean revision. */
 export async function untieStack(context: ImportContext, found: Survey, message: string): Promise<void> {
   const { desired } = found.request;
   const services = desired.services.map((one) => ({ ...one, spec: asImporting(one.spec, context.project, false) }));

@@ -5,7 +5,7 @@ import type { SavedVolume } from './swarm-state.ts';
 const COPY_DEADLINE_MS = 6 * 3_600_000;
 const MOUNT_POINT = '/skep-import';
 
-/** Swarm deletes a task's anonymous volumes with its container, unless another container refers to them. */
+/** Mounts the volume in a holder container. Otherwise Swarm would delete it with its task's container. */
 export async function holdVolume(client: SwarmClient, saved: SavedVolume): Promise<void> {
   await createHolder(client.engine(saved.nodeId), saved.source, saved.imageId, {});
 }
@@ -23,12 +23,12 @@ export async function copyVolume(
   await removeHolder(engine, name);
 }
 
-/** The original then becomes an unused volume, which "docker volume prune" deletes. */
+/** Removes the holder. The original volume is then unused, and "docker volume prune" deletes it. */
 export async function releaseVolume(client: SwarmClient, { source, nodeId }: SavedVolume): Promise<void> {
   if (client.members.some(({ node }) => node.id === nodeId)) await removeHolder(client.engine(nodeId), source);
 }
 
-/** The container is never started. */
+/** Creates a container that only mounts the volume, and is never started. */
 async function createHolder(engine: RemoteEngine, volume: string, image: string, labels: object): Promise<void> {
   if (await hasHolder(engine, volume)) return;
   const mount = {

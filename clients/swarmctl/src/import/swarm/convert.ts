@@ -109,7 +109,7 @@ function convertConstraint(constraint: string, { nodes, machines }: SwarmState):
   return wanted === undefined || wanted === value ? constraint : `node.${key}${operator}${wanted}`;
 }
 
-/** Clients know the ingress ports that Swarm chose. */
+/** Keeps the ingress ports that Swarm chose, because clients already use them. */
 function withAssignedPorts(ports: readonly PortConfig[], { Endpoint }: SwarmService): readonly PortConfig[] {
   const free = (Endpoint?.Ports ?? []).filter((one) => !ports.some((port) => port.publishedPort === one.PublishedPort));
   return ports.map((port) => {

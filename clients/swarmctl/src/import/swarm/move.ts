@@ -100,7 +100,7 @@ async function moveGroup(
   }
 }
 
-/** The copies of anonymous volumes exist only once Swarm's tasks have stopped. */
+/** Pins either the copies of anonymous volumes, which exist only once Swarm's tasks have stopped, or the others. */
 async function pinVolumes(context: ImportContext, services: readonly PlannedService[], copies: boolean): Promise<void> {
   for (const { pins, footprint } of services) {
     for (const { name, nodeId } of pins) {
@@ -110,7 +110,7 @@ async function pinVolumes(context: ImportContext, services: readonly PlannedServ
   }
 }
 
-/** Nothing that serves is stopped for a replacement that could not start. */
+/** Throws CliError if Skep could not place the services' tasks, so that nothing that serves is stopped in vain. */
 async function refuseUnplaceable({ connection }: ImportContext, services: readonly PlannedService[]): Promise<void> {
   const serving = services.filter(({ footprint }) => footprint.isServing);
   if (serving.length === 0) return;

@@ -43,7 +43,7 @@ export interface ImportPlan {
   readonly secrets: readonly ConfigSpec[];
   readonly configs: readonly ConfigSpec[];
   readonly warnings: readonly string[];
-  /** Nothing moves while there is one. */
+  /** Nothing moves while there is an obstacle. */
   readonly obstacles: readonly string[];
 }
 
@@ -74,7 +74,7 @@ export function planImport(swarm: SwarmState, existing: Existing, withSecrets: b
       .filter(({ Spec }) => isNew(kind, Spec.Name))
       .flatMap(({ Spec }) => attempt(`The ${kind.slice(0, -1)} ${Spec.Name}`, warnings, () => parseFileSpec(Spec))),
   );
-  // A task sees a template already expanded.
+  // A secret is read through a Swarm task, which would see a template already expanded.
   const readable = withSecrets ? secrets.filter(({ templateDriver }) => templateDriver === undefined) : [];
   const services = swarm.services.flatMap((source) => {
     const record = recordOf(source);
@@ -228,7 +228,7 @@ function groupsOf(services: readonly PlannedService[]): readonly Group[] {
     .toSorted((a, b) => Number(b.overlaps) - Number(a.overlaps));
 }
 
-/** A group without a published port answers no requests, and may do work that must not be done twice. */
+/** Whether both clusters may run the group at once. Without a published port, its work may be unsafe to repeat. */
 function canOverlap(services: readonly PlannedService[]): boolean {
   const isExclusive = ({ spec, hasData }: PlannedService): boolean =>
     hasData || hasHostPorts(spec) || spec.task.networks.some(({ target }) => target === 'host');

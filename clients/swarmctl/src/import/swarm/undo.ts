@@ -89,7 +89,7 @@ function skepServiceIdsOf(name: string, machines: readonly Machine[]): readonly 
     .flatMap((labels) => labels[SERVICE_ID_LABEL] ?? []);
 }
 
-/** A volume may have moved since the import, and a task without a pin with it. */
+/** Updates the service's nodes: since the import, a volume may have moved, and so may a task without a pin. */
 async function withPresentNodes(
   { connection }: ImportContext,
   service: PlannedService,

@@ -8,7 +8,7 @@ import { repeatable } from '../../spec/service-flags.ts';
 /** The filters of a listing: for each name, a test of an object against the filter's value. */
 export type Filters<T> = Readonly<Record<string, (object: T, given: string) => boolean>>;
 
-/** Of these all that are given must match; of filters with any other name one will do. As in Docker. */
+/** As in Docker, all filters with these names must match. Of several filters with any other name, one is enough. */
 const LABELS: ReadonlySet<string> = new Set(['label', 'node.label']);
 
 /** Adds the flags of a listing that supports filters. */

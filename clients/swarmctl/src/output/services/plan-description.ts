@@ -10,7 +10,7 @@ import type {
 import { escapeLine } from '../../cli/escape.ts';
 import { renderColumns } from '../formatting/table.ts';
 
-/** What stands before a task, and what became of it. */
+/** For each action, the mark in front of a task, and the word for what happens to it. */
 const ACTIONS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string]>> = {
   create: ['+', 'created'],
   update: ['~', 'updated'],
@@ -23,7 +23,7 @@ const ACTIONS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string
 
 export interface PlanStyle {
   readonly showsRestarts?: boolean;
-  /** Of environment variables. They are often passwords, and plans end up in the logs of CI jobs. */
+  /** Shows the values of environment variables. They are often passwords, and plans end up in the logs of CI jobs. */
   readonly showsValues?: boolean;
 }
 

@@ -43,7 +43,7 @@ function nodeLimit(service: Service): string {
   return limit === 0 ? '' : ` (max ${limit} per node)`;
 }
 
-/** Ports of the routing mesh, with the numbers given by the allocator where it has come to them. */
+/** Ports of the routing mesh, with the allocated numbers once the allocator has assigned them. */
 function publishedPorts(service: Service): string {
   const ports = service.endpoint.ports.length > 0 ? service.endpoint.ports : (service.spec.endpoint?.ports ?? []);
   return ports

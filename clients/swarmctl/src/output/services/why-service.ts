@@ -98,7 +98,7 @@ export function lastFailureOf(
     .find((failed) => !isWaiting || !isOver(failed));
 }
 
-/** Warnings that outlast a rollback, after which the service counts as completed. */
+/** Warns of tasks that may still run on a down node, also after a rollback has made the service count as completed. */
 export function silentRuns(tasks: readonly Task[], nodes: readonly Node[], isCompleted = false): readonly string[] {
   const mayRun = (task: Task): boolean =>
     hasUnknownOutcome(task) ? !task.completedLate : isCompleted && !isTerminal(task.status.state);
@@ -112,7 +112,7 @@ export function faultLines(faults: readonly FaultOnNode[]): readonly string[] {
   return faults.map(({ hostname, message }) => `Node ${hostname}: ${message}`);
 }
 
-/** What a task's node says of it. That of a task without a node is in the scheduler's summary already. */
+/** A task's error, hold reason and warning. The error of a task without a node is in the scheduler's summary. */
 export function taskLines({ nodeId, status, holdReason }: Task): readonly string[] {
   return [
     ...(nodeId === '' || status.state === 'pending' || status.error === '' ? [] : [`Error: ${status.error}`]),
