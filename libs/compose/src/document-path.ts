@@ -22,7 +22,7 @@ export function formatPath(path: DocumentPath): string {
     .join('');
 }
 
-/** Where parts of a service spec stand in YAML when they do so under another name. The longest that fits counts. */
+/** The YAML path of each part of a service spec that has another name there. The longest matching prefix counts. */
 export const STATIC_ORIGINS: Readonly<Record<string, DocumentPath>> = {
   'annotations.name': ['name'],
   'annotations.labels': ['deploy', 'labels'],
@@ -124,7 +124,7 @@ export class DocumentTrace {
   readonly problems: PathProblem[] = [];
   private readonly origins = new Map<string, DocumentPath>(Object.entries(STATIC_ORIGINS));
 
-  /** Says that the item of the spec (such as `endpoint.ports[2]`) comes from there. */
+  /** Records that an item of the spec, such as `endpoint.ports[2]`, comes from `path` in the document. */
   setOrigin(specPath: string, path: DocumentPath): void {
     this.origins.set(specPath, path);
   }

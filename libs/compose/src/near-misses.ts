@@ -22,7 +22,7 @@ const SERVICE_LABELS = 'in a service\'s "deploy.labels"';
 const CONTAINER_LABELS = 'in a service\'s "labels"';
 const VOLUME_LABELS = 'in a volume\'s "labels"';
 
-/** One slip turns a shorter word into an unrelated one: pin, bin, pip. */
+/** Shorter words are not checked for typos, because one typo gives an unrelated word: pin, bin, pip. */
 const SLIP_LENGTH_MIN = 5;
 
 type Spelling = readonly [name: string, where: string];
@@ -78,7 +78,7 @@ const SETTINGS: readonly Setting[] = [
   },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
   { words: ['schedule', 'cron', 'cronjob'], spellings: [['x-schedule', ON_SERVICE]] },
-  // The others have names such as x-options, which files use for anything.
+  // Only the extensions under `deploy`. The others have names such as x-options, which files use for anything.
   ...EXTENSION_KEYS.filter(({ steps }) => steps[0] === 'deploy').map(
     ({ key, extension, steps }): Setting => ({
       words: [key.replaceAll('_', '')],

@@ -17,7 +17,7 @@ export interface ShapeProblem {
 }
 
 const GIVEN_LENGTH_MAX = 60;
-/** Keys and values of Compose that are about Windows containers: nobody should look for a slip of the pen. */
+/** Compose keys and values for Windows containers. They get their own message, so that nobody looks for a typo. */
 const WINDOWS_WORDS: readonly unknown[] = ['credential_spec', 'isolation', 'npipe'];
 const WINDOWS_ONLY = 'is only for Windows containers, which Skep does not run. Remove it.';
 
@@ -29,7 +29,7 @@ export type CheckedShape<T> =
 export const checkServiceShape = shapeCheck<ServiceDocument>(serviceSchema, 'apply');
 export const checkNetworkShape = shapeCheck<NetworkDocument>(networkSchema, 'apply');
 export const checkVolumeShape = shapeCheck<VolumeDocument>(volumeSchema, 'apply');
-/** Of a secret or config. */
+/** Checks the document of a secret or config. */
 export const checkFileShape = shapeCheck<FileDocument>(fileSchema, 'apply');
 
 /** A function that converts YAML to the types of the schema and validates the result. */
@@ -87,7 +87,7 @@ function problemsOfKeys(given: ReadonlyMap<string, unknown>, schema: Schema, pat
 function unknownKey(key: string, allowed: readonly string[], path: DocumentPath): ShapeProblem {
   if (WINDOWS_WORDS.includes(key)) return { path: [...path, key], part: 'key', text: `key "${key}" ${WINDOWS_ONLY}` };
   const nearest = nearestWord(key, allowed);
-  // A service knows some forty keys: all of them would hide the one that was meant.
+  // A service has some forty keys, and listing them all would hide the one that was meant.
   const hint = nearest === undefined ? `Expected one of ${allowed.join(', ')}.` : `Did you mean "${nearest}"?`;
   return { path: [...path, key], part: 'key', text: `unknown key "${key}"${within(path)}. ${hint}` };
 }

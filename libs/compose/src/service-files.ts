@@ -83,7 +83,7 @@ interface Reader<Document, Desired> {
   readonly what: Kind;
   readonly shape: CheckedShape<Document>;
   readonly convert: (document: Document) => { readonly desired: Desired; readonly problems: readonly PathProblem[] };
-  /** Where what is wanted goes when nothing is wrong. */
+  /** The list to which a valid document's object is added. */
   readonly into: Desired[];
 }
 

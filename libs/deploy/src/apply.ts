@@ -32,7 +32,7 @@ export interface ApplyOptions {
   readonly checkIndex?: number | undefined;
   /** The cluster's objects, if the caller has just read them. */
   readonly inventory?: Inventory;
-  /** Of the desired state. The objects that it leaves unchanged share a round trip. */
+  /** A dry run of the desired state. Writes of the objects that it leaves unchanged share a round trip. */
   readonly dryRun?: PlanChangesResponse;
 }
 
@@ -47,7 +47,7 @@ export async function applyDesiredState(
   const current = inventory?.services ?? (await servicesByKey(control));
   const modeChanges = findModeChanges(desired.services, current);
   if (modeChanges.length > 0) throw new DeployError(modeChanges);
-  // These requests take no index, so it is checked before them.
+  // Writes of networks, volumes and files take no `checkIndex`, so an empty plan checks it first.
   const hasResources = desired.networks.length + desired.volumes.length + desired.files.length > 0;
   if (checkIndex !== undefined && hasResources) await control.planChanges({ changes: [], checkIndex }, READ);
 

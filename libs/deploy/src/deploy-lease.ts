@@ -26,7 +26,7 @@ export interface RevisionOptions {
   readonly token: string;
   /** The resolved Compose file, if there is one. The content of secrets is removed from it here. */
   readonly file?: object;
-  /** Those that went into that file. */
+  /** The variables that went into that file. */
   readonly variables?: readonly VariableUse[];
   readonly origin?: RevisionOrigin | undefined;
   /** The digests of the deploy's standing warnings. Called once everything is written. */

@@ -61,7 +61,7 @@ export async function findMatches(
   return new Map(files.map((file, at) => [file, matches[at]]));
 }
 
-/** After a rollback, that is not the newest. */
+/** The version that the stack's services use, or else its newest. After a rollback, the two differ. */
 function runningVersion(stack: string, versions: readonly FileObject[], inventory: Inventory): FileObject | undefined {
   const services = [...inventory.services.values()].filter((one) => stackOf(one) === stack && !one.retiring);
   const used = new Set(services.flatMap(({ spec }) => serviceFilesOf(spec).map(({ id }) => id)));

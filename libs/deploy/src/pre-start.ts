@@ -13,7 +13,7 @@ import {
 } from '@skep/objects';
 import type { DesiredService } from './desired-state.ts';
 
-/** They decide which images a service may run, and a step has no labels of its own. */
+/** The labels that a step inherits, having none of its own. They decide which images a service may run. */
 const IMAGE_LABELS = [ANY_PLATFORM_LABEL, IMAGE_FROM_LABEL, ...Object.values(UPGRADE_LABELS)];
 
 /** The service's steps, and then the service. Its own image must be resolved, and `resolve` does that for others. */

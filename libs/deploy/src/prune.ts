@@ -21,7 +21,7 @@ interface Removal {
   readonly warning: string | undefined;
 }
 
-/** Throws DeployError unless the nodes get the images of the services that replace those that must go first. */
+/** Pulls the images of the successors of services that must be removed first. Throws DeployError if that fails. */
 export async function prepareSuccessors(stacks: Stacks, stack: string, checked: CheckedStack): Promise<void> {
   for (const { spec, registryCredentials } of urgentSuccessors(checked.pruned, successorsOf(checked))) {
     const request = { stack, spec, ...(registryCredentials && { registryCredentials }) };

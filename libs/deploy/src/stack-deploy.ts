@@ -97,7 +97,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
     const isFresh = (request.prepare ?? options.beforeChange) === undefined && checked.pruned.length === 0;
     const inventory = isFresh ? checked.inventory : await readInventory(control);
     const applied = await applyDesiredState(control, checked.desired, { onStep, inventory, dryRun: checked.dryRun });
-    // Under the lease, which the verdict ends, because the next deploy may choose one of these versions again.
+    // Done before the verdict ends the lease, because the next deploy may choose one of these versions again.
     await withoutRetained(checked.superseded, revision.stacks, request.stack)
       .then((versions) => removeUnused(control, versions, options.onStep))
       .catch((error: unknown) => {

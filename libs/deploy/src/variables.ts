@@ -37,7 +37,7 @@ interface RunningStack {
 
 type Revisions = Pick<RpcClient<StacksMethods>, 'listRevisions' | 'getRevisionFile'>;
 
-/** For the revision. A name that is set in one included project and unset in another is in neither list. */
+/** The names for the revision. A name that is set in one included project and unset in another is in neither list. */
 export function toRevisionVariables(uses: readonly VariableUse[]): RevisionVariables {
   const namesIn = (state: VariableUse['state']): ReadonlySet<string> =>
     new Set(uses.flatMap((use) => (use.state === state ? use.name : [])));
@@ -59,7 +59,10 @@ export async function findLostVariables(
   return computeLostVariables(resolved, { ...revision, services });
 }
 
-/** Looks past changes by hand, which keep the other values, and past deploys whose predecessors may still run. */
+/**
+ * The variables of the revisions back to the last successful deploy, and the newest recorded file. A manual change
+ * keeps the other values, and after an unsuccessful deploy its predecessor may still run.
+ */
 async function readRunningRevision(stacks: Revisions, stack: string): Promise<Omit<RunningStack, 'services'>> {
   const { revisions } = await stacks.listRevisions({ stack }, READ);
   const applied = revisions.filter(({ state, rolledBack }) => state !== 'applying' && !rolledBack);
@@ -106,7 +109,7 @@ function describeLoss({ name, isFile }: VariableUse, dropped: readonly string[])
         `Set it in the environment or an env file. If that is meant, set it to nothing: ${name}=`;
 }
 
-/** A service knows its own environment, also if no revision has recorded it. */
+/** A setting's running values. The environment comes from the service itself, since a revision may not record it. */
 function runningTexts(stack: string, path: readonly string[], { file, services }: RunningStack): readonly string[] {
   const [section, key = '', setting] = path;
   if (section !== 'services' || setting !== 'environment') return textsAt(file, path);

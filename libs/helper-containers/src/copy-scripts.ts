@@ -2,7 +2,7 @@
 
 /** Covers file systems that keep whole seconds, and the kernel's coarse clock. */
 const MARK_MARGIN_S = 2;
-/** What a copy leaves to others: a fiftieth of the disk, or this. */
+/** A copy leaves a fiftieth of the disk free, but at most this much. */
 const RESERVE_BYTES_MAX = 256 * 1024 ** 2;
 
 /** What makes a copy exact. */

@@ -9,7 +9,7 @@ import { turns, warmUp } from './turns.ts';
 /** The stack `shop` runs. Further stacks of its size fill the cluster, with tasks that fit on no node. */
 const STACK_SIZE = 5;
 const SERVICES = 500;
-/** They leave the cluster as they found it. */
+/** The commands to time. They leave the cluster as they found it. */
 const COMMANDS = [
   'service ls',
   'service ps shop_app0',

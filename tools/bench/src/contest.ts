@@ -51,7 +51,7 @@ export async function withContest(
   }
 }
 
-/** For what the systems can do side by side, such as set-up. */
+/** Runs `act` on all systems at once, for work such as set-up. */
 export async function eachOf<System extends Orchestrator>(
   systems: readonly System[],
   act: (system: System) => Promise<unknown>,

@@ -40,7 +40,7 @@ export abstract class Orchestrator {
     return this.hosts.map(({ engine }) => engine);
   }
 
-  /** Both command lines take the same arguments. */
+  /** Runs the system's client. swarmctl and docker take the same arguments. */
   run(...args: readonly string[]): Promise<string> {
     return mustRunCommand([...this.client, ...args], { timeoutMs: TIMEOUT_MS });
   }

@@ -14,7 +14,7 @@ const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = {
   package: 'release',
 };
 
-/** Minutes each: old releases, a way to set a cluster up, and what other files test at a smaller scale. */
+/** Files that take minutes each: tests of old releases, of a way to set a cluster up, and at a larger scale. */
 const RELEASE_FILES = [
   'src/compatibility/recorded-state.spec.ts',
   'src/compatibility/rolling-upgrade.spec.ts',

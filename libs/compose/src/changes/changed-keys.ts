@@ -82,7 +82,7 @@ function toImage(reference: string, id: string): Image {
   return { name, pin: digest.replace(/^sha256:/, '').slice(0, ID_LENGTH) };
 }
 
-/** The pins are shown only if the name has stayed. */
+/** The change of the image. Digests or IDs are shown only if the name is the same. */
 function changedImage(before: Image, after: Image): readonly PlannedField[] {
   if (before.name !== after.name) return [{ path: 'image', before: before.name, after: after.name }];
   const pinned = ({ name, pin }: Image): string => `${name} (${pin || 'not pinned'})`.trimStart();

@@ -56,7 +56,7 @@ type Writer = (value: never, place: Place) => readonly Entry[];
 
 export const FORCED_UPDATE = 'forced update';
 
-/** Adds the fields at which no error points, or not at their own key. */
+/** The file's key for each spec path: STATIC_ORIGINS, plus fields that have no errors, or have them at another key. */
 const KEYS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(STATIC_ORIGINS).map(([path, key]) => [path, key.join('.')] as const),
   ...Object.entries({
@@ -119,7 +119,7 @@ const files = each((file: FileReference, { short }) => writeFile(file, short));
 const namespace = one((isShared: boolean) => (isShared ? 'host' : ''));
 const silent = (): readonly Entry[] => [];
 
-/** The fields that are not written by their type alone. */
+/** Formatters for the fields whose type alone does not say how to show them. */
 const WRITERS: Readonly<Record<string, Writer>> = {
   'annotations.labels': named,
   'task.container.labels': named,

@@ -17,12 +17,12 @@ export class UsedVariables {
   readonly all: UsedVariable[] = [];
   private readonly pending = new Map<Place, VariableUse[]>();
 
-  /** For uses that count whatever becomes of the definitions. */
+  /** Adds uses that count regardless of overrides and profiles. */
   add(uses: readonly VariableUse[], path: readonly string[] = []): void {
     for (const use of uses) this.all.push({ ...use, path });
   }
 
-  /** Those that choose other files count at once. The others wait for `addRemaining`. */
+  /** Uses in `include`, `extends` and `profiles` count at once. The others wait for `addRemaining`. */
   addDocuments(documents: readonly MappingNode[], uses: readonly VariableUse[]): void {
     for (const [place, own] of Map.groupBy(uses, (use) => use.place)) this.pending.set(place, own);
     for (const root of documents) {

@@ -23,12 +23,12 @@ export interface HostMount {
   readonly pin: boolean | undefined;
   /** From its own `x-backup`. Its `volume` is empty. */
   readonly policy: VolumeBackupPolicy | undefined;
-  /** Otherwise, from the top-level one or from "x-backup: false". It has no say in what the mount becomes. */
+  /** Without `policy`: from the top-level `x-backup`, or "x-backup: false". It does not affect the kind of mount. */
   readonly defaultPolicy: VolumeBackupPolicy | undefined;
   readonly place: string;
 }
 
-/** Those with a template in their source are left out. */
+/** A service's bind mounts, except those with a template in their source. */
 export function hostMountsOf(
   name: string,
   { service, report }: ServiceEntry,

@@ -24,7 +24,7 @@ export function toDeploy(given: NormalService, isAwaited: boolean, report: Repor
   const isJob = deploy.mode?.endsWith('-job') === true;
   const [isMigration, runsOnce] = [isAwaited && !isJob, service['x-run-once'] === true && !isJob];
   const ends = impliesJob || ((isMigration || runsOnce) && service.restart === undefined);
-  // "restart: always" is written out where it contradicts the declaration, so that the spec is refused.
+  // With `x-run-once`, "restart: always" becomes an explicit condition, so that validation refuses the contradiction.
   const restart = ends ? withoutRestarts(policy) : runsOnce ? { condition: 'any' as const, ...policy } : policy;
   if (isMigration && (restart?.condition ?? 'any') === 'any') {
     report.warn([], 'is restarted after every exit, but another service waits for it to complete. Set restart: "no".');
@@ -106,7 +106,7 @@ function toRestartPolicy({ deploy = {}, restart }: NormalService, report: Report
   }
   if (condition === 'any') {
     if (deploy.mode?.endsWith('-job') === true) report.ignore(['restart'], 'A job does not restart after it succeeds');
-    // This is the default for services.
+    // Restarting on any exit is the default for services, so it needs no policy.
     return own;
   }
   return { condition, ...present('max_attempts', attempts === undefined ? undefined : Number(attempts)), ...own };

@@ -45,7 +45,7 @@ export interface StackOptions extends LoadOptions {
   readonly stack: string;
   /** If given, bind mounts with a relative source become configs. */
   readonly sendFiles?: InspectPath | undefined;
-  /** Limits that to these mounts. */
+  /** Limits `sendFiles` to these mounts. */
   readonly sentMounts?: readonly Pick<HostMount, 'service' | 'target'>[] | undefined;
 }
 
@@ -105,7 +105,7 @@ export function readStackFile(files: readonly SourceBytes[], options: StackOptio
   return { ...objects, warnings: findingLines(all), standing: standingTexts(all), notes: project.notes, variables };
 }
 
-/** A value is often invalid only because a variable in it is not set. */
+/** Names the unset variable, if any, at each problem's place. That is often the only reason why a value is invalid. */
 function withUnsetVariables(problems: readonly Finding[], used: readonly UsedVariable[]): readonly Finding[] {
   const unset = new Map(used.flatMap((one) => (one.state === 'unset' && !one.isFile ? [[one.place, one.name]] : [])));
   return problems.map(({ place, text }) => ({
@@ -260,7 +260,7 @@ class StackReading {
     ]);
   }
 
-  /** Those that have a valid shape. */
+  /** The services that have a valid shape, by key. */
   private readServices(isSent: (key: string, target: string) => boolean): ReadonlyMap<string, ServiceEntry> {
     return new Map(
       this.definitions('services').flatMap(([key, node]) => {

@@ -35,7 +35,7 @@ interface StackContext {
   readonly links: LinkAliases;
   /** The keys of the services that another waits for to complete. */
   readonly awaited: ReadonlySet<string>;
-  /** By key, the container names that count. */
+  /** By service key, each `container_name` that adds a name, and that no other service has. */
   readonly containerNames: ReadonlyMap<string, string>;
   readonly inputs: StackInputs;
   /** From the top-level `x-upgrade`. */
@@ -113,8 +113,8 @@ export function toStackService(key: string, entry: ServiceEntry, context: StackC
 }
 
 /**
- * What only the file shows. The managers take no default from a name, and get a migration before the service that
- * awaits it.
+ * Sets `runOnce` for a migration that may retry. Only the file shows that it is one: the managers infer nothing from a
+ * name, and they receive a migration before the service that awaits it.
  */
 function withRunOnceDefault(key: string, spec: ServiceSpec, { awaited }: StackContext): ServiceSpec {
   const { command, args } = spec.task.container;
@@ -232,7 +232,7 @@ function toReferences(
   });
 }
 
-/** Docker deploys malformed tests. These are the checks that its engine then runs. */
+/** Docker accepts a malformed health test. This returns the check that its engine then runs, with a warning. */
 function toHealthTest(test: readonly string[], report: Report): readonly string[] {
   const [kind, ...words] = test;
   const path = ['healthcheck', 'test'];

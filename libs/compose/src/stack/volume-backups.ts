@@ -129,7 +129,7 @@ function chooseHolder(
   const pinning = mounts.find(({ spec }) => pinnedVolumesOf(spec).includes(volume));
   if (pinning !== undefined) return pinning.key;
   const writer = mounts.find(({ mount }) => !mount.readOnly);
-  // What the stack only reads may get its policy from another.
+  // An external volume that the stack only reads is not excluded, because another stack may give it a policy.
   if (excluded === true) return (writer ?? mounts.find(({ spec, mount }) => !isExternalVolume(spec.task, mount)))?.key;
   if (writer !== undefined) {
     report.warn(

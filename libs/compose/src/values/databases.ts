@@ -17,10 +17,10 @@ const DATABASES = [
   { image: /^mongo(db)?$/, server: /^mongod$/ },
   { image: /^(redis(-stack)?|valkey)$/, server: /^(redis|valkey)-server$/ },
 ] as const;
-/** Where their images keep the data. Servers may share other bind mounts, such as a folder of init scripts. */
+/** Where database images keep their data. Servers may share other bind mounts, such as a folder of init scripts. */
 const DATA_PATH = /^\/(var\/lib\/(postgresql|mysql)|(pg)?data|bitnami)(\/|$)/;
 
-/** With another command, such an image runs a client or a backup tool. */
+/** The database that the service runs, if any. With another command, its image runs a client or a backup tool. */
 function databaseOf({ mode, task }: ServiceSpec): object | undefined {
   const { image, command, args } = task.container;
   const name = image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');

@@ -1,4 +1,4 @@
-// Apart from the parser, which reads files, because the dashboard's page uses it too.
+// Separate from the parser, which reads files, because the dashboard's page imports this too.
 import type { SecurityConfig } from '@skep/contracts';
 
 export function formatSecurity(security: SecurityConfig | undefined): string {

@@ -29,7 +29,7 @@ export interface PinOptions {
   readonly findTag: (tagged: string, isQuiet?: boolean) => Promise<ResolveImageResponse | undefined>;
   /** Only a tag that is new to the service is looked up. */
   readonly keepsDigest?: boolean | undefined;
-  /** A tag is then looked up all the same, to say that it has moved. */
+  /** A plan looks the tag up even with `keepsDigest`, to report that it has moved. */
   readonly isPlan?: boolean | undefined;
   /** Default: those stored with the service. */
   readonly readCredentials?: () => Promise<RegistryCredentials | undefined>;
@@ -59,13 +59,13 @@ export async function pinImage(
   // A user of another stack must not be able to put an image in the place of a registry's.
   const isDoubted = isForeign && isUntrustedName(own, spec) && !(stored.imageId && stored.image === tagged);
   const found = own === undefined || isDoubted ? await options.findTag(tagged, isDoubted) : undefined;
-  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
+  // The leader pins built and loaded images. Outside a deploy, the named image is taken even if it was rolled back.
   if (own !== undefined && found === undefined) return withImageId(spec, before === undefined ? own.imageId : '');
   const pinned = found === undefined ? spec : withImage(spec, `${tagged}@${found.digest}`, found.platforms);
   return stored.imageId === undefined ? pinned : withImageId(pinned, '');
 }
 
-/** For a service that already runs the spec's tag. */
+/** For a service that already runs the spec's tag: keeps its digest, or takes the tag's new one. */
 async function followTag(spec: ServiceSpec, before: Service, options: PinOptions): Promise<ServiceSpec> {
   const { container, placement } = before.spec.task;
   const [tagged = '', digest] = container.image.split('@');
@@ -94,7 +94,7 @@ async function followTag(spec: ServiceSpec, before: Service, options: PinOptions
   return moved;
 }
 
-/** For a service that keeps its digest. */
+/** Warns if the tag of a service that keeps its digest has a newer image. */
 async function reportNewerImage({ spec }: Service, options: PinOptions): Promise<void> {
   const [tagged = '', comparedDigest] = spec.task.container.image.split('@');
   const found = comparedDigest === undefined ? undefined : await options.findTag(tagged, true);
@@ -107,7 +107,7 @@ async function reportNewerImage({ spec }: Service, options: PinOptions): Promise
   );
 }
 
-/** Images that cannot be compared count as different, because a release must not be left out. */
+/** Whether two images are the same. If they cannot be compared they count as different, so no release is skipped. */
 async function compare(
   request: { readonly image: string; readonly serviceName: string; readonly comparedDigest: string },
   { images, readCredentials }: PinOptions,

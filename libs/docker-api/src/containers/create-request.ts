@@ -12,7 +12,7 @@ const PLACEMENT_VARIABLE = /^(constraint|affinity):(.*)$/s;
 const ENDPOINT_MAC_API = 44;
 /** Before this API version, an engine may forward no DNS queries from internal networks. See `withStartupDns`. */
 const INTERNAL_DNS_API = 45;
-/** Each is searched for a free port. */
+/** The most host port ranges of a request. Each is searched for a free port. */
 const HOST_RANGES_MAX = 32;
 const LABELS_MAX = 10_000;
 /** Of mounts, networks, constraints and other containers. Each is looked up on every node. */

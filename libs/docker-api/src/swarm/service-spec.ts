@@ -164,7 +164,8 @@ export function parseServiceUpdate(
     mode: current.autoscale !== undefined && leavesReplicasOpen ? current.mode : given.mode,
   };
   const merged = mergeSpec(views, normaliseServiceSpec(sent), current);
-  // Docker's clients cannot take the field back, and "docker stack deploy" ignores the key "restart".
+  // Restarting on any exit clears `runOnce`: Docker's clients cannot unset it, and "docker stack deploy" ignores the
+  // key "restart".
   const { runOnce: _, ...restarting } = merged;
   const value = withoutBlanks(merged.task.restart?.condition === 'any' ? restarting : merged, current);
   return { value, isDeploy, warnings: reading.warnings };

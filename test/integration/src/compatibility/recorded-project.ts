@@ -20,7 +20,7 @@ export const PROJECT_FILES = {
 
 const busyboxOf = ({ worker }: RecordedCluster): string => `${worker.host.directory}/busybox`;
 
-/** The image has no program, which keeps the recorded repository small. Its container mounts this one. */
+/** Installs the BusyBox that the container mounts. The image has no program, to keep the recorded repository small. */
 export async function installBusybox(cluster: RecordedCluster): Promise<void> {
   copyFileSync(await staticBusybox(), busyboxOf(cluster));
 }
