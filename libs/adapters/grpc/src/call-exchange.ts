@@ -21,7 +21,7 @@ import {
   type RunningCall,
 } from './server-call.ts';
 
-/** A method with one request and one answer, as calls on a shared stream find it. */
+/** A unary method that can be called over a shared stream. */
 export interface ExchangedMethod {
   readonly method: Method;
   readonly handler: AnyHandler;
@@ -39,7 +39,7 @@ export function serveExchange(
   void new CallExchange(stream, find, environment).run();
 }
 
-/** The calls of one stream. Each is its own: one that fails or takes long touches no other. */
+/** Serves the calls of one stream. They are independent: a call that fails or is slow affects no other. */
 class CallExchange {
   private readonly stream: ExchangeStream;
   private readonly find: (path: string) => ExchangedMethod | undefined;
@@ -108,7 +108,7 @@ class CallExchange {
     for (const id of cancelled)
       this.running.get(id)?.abort(new RpcError('cancelled', 'The caller cancelled the call.'));
     for (const call of calls) {
-      // A caller that has so many under way waits: nothing more is read from its stream.
+      // Backpressure: at the limit of running calls, nothing more is read from the caller's stream.
       if (this.running.size >= CALLS_RUNNING_MAX) await this.untilRunning(CALLS_RUNNING_MAX - 1);
       if (this.stopping === undefined) void this.serve(call);
       else this.reply(failed(call.id, this.stopping));
@@ -131,7 +131,7 @@ class CallExchange {
 
   private reply(answer: Answer): void {
     this.answers.push(answer);
-    // What else is answered meanwhile goes along.
+    // Flush on the next tick, so that other answers that are ready by then share the message.
     if (!this.flushing) {
       this.flushing = true;
       process.nextTick(() => void this.flush());
@@ -182,7 +182,7 @@ class CallExchange {
         await this.output.write({ answers });
       }
     } catch {
-      // The caller is gone, and with it whoever waited.
+      // The caller has disconnected, so nobody waits for these answers.
       this.answers = [];
     }
     this.flushing = false;

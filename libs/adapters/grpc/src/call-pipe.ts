@@ -13,7 +13,7 @@ import { codeOfStatus, fromReportedFailure } from './rpc-error.ts';
 type PipeStream = Readable & Writable & { cancel(): void };
 
 interface PipeTarget {
-  /** What errors name the peer. */
+  /** The peer's name in error messages. */
   readonly address: string;
   open(): PipeStream;
   /** The failure of the calls that still wait when the peer ends the stream. */
@@ -159,7 +159,7 @@ class Exchange {
   }
 
   private take({ id, response, failure }: Answer): void {
-    // One that was given up is answered all the same.
+    // The server also answers calls that were cancelled, for which nobody waits.
     const waiting = this.settle(id);
     if (failure === undefined) {
       waiting?.resolve(Buffer.from(response.buffer, response.byteOffset, response.byteLength));

@@ -76,7 +76,7 @@ export function resolveCaller(direct: Caller, metadata: Metadata): ResolvedCalle
   return resolveForwardedCaller(direct, hops.length === 1 && forwarded.length === 1 ? String(forwarded[0]) : '');
 }
 
-/** The caller that a manager names. Throws RpcError when it is none that may pass a call on, or names nobody. */
+/** The caller for whom a manager forwards a call. Throws RpcError if `direct` is no manager, or the identity is bad. */
 export function resolveForwardedCaller(direct: Caller, forwarded: string): ResolvedCaller {
   if (direct.kind !== 'certificate' || direct.role !== 'manager') {
     throw new RpcError('permission-denied', 'Only a manager of the cluster may forward a call.');

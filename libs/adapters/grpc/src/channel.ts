@@ -28,12 +28,12 @@ import {
 } from './limits.ts';
 
 /**
- * How it stands with a channel's connection.
- * - idle: none, and none is opened until a call is made.
- * - connecting: none yet; calls wait.
- * - ready: there is one.
- * - failed: the last attempt failed, and the next one follows; calls fail at once.
- * - closed: for good.
+ * The state of a channel's connection.
+ * - idle: there is none, and none is opened until a call is made.
+ * - connecting: there is none yet, and calls wait.
+ * - ready: it is open.
+ * - failed: the last attempt failed, and another follows. Calls fail at once.
+ * - closed: the channel is closed for good.
  */
 export type ChannelState = 'idle' | 'connecting' | 'ready' | 'failed' | 'closed';
 
@@ -41,7 +41,7 @@ export type ChannelState = 'idle' | 'connecting' | 'ready' | 'failed' | 'closed'
 export interface RpcChannelOptions {
   /** host:port, or unix:///path. */
   readonly address: string;
-  /** What the errors of calls name the peer, if `address` is only a tunnel to it. */
+  /** The peer's name in error messages, if `address` is only a tunnel to it. */
   readonly name?: string;
   /** IP addresses of the same family with ports, tried in order whenever `address` cannot be reached. */
   readonly fallbackAddresses?: readonly string[];
@@ -73,9 +73,9 @@ export class RpcChannel {
   private readonly pipe: CallPipe | undefined;
   /** The connection that calls use. */
   private link: Link;
-  /** One in the making, that takes the place of `link` once it is ready. */
+  /** A connection that is being opened, and replaces `link` once it is ready. */
   private successor: Link | undefined;
-  /** Replaced ones that still have running calls. */
+  /** Replaced connections that still have running calls. */
   private readonly draining = new Set<Link>();
   private currentState: ChannelState = 'idle';
   private unreadyTimer: NodeJS.Timeout | undefined;
@@ -219,7 +219,7 @@ export class RpcChannel {
     this.successor = undefined;
   }
 
-  /** See CONNECT_TIMEOUT_MS: grpc-js has no way to give an attempt up, so another one is made beside it. */
+  /** Opens a second connection if an attempt hangs, because grpc-js cannot abandon one. See CONNECT_TIMEOUT_MS. */
   private watchForSilence(): void {
     const wanting = this.currentState === 'connecting' || this.currentState === 'failed';
     if (!wanting) {
@@ -322,7 +322,7 @@ class Link {
   }
 }
 
-/** IP addresses are named as such: a `dns:` target would ask the resolver, and be held back when asked often. */
+/** The grpc-js target. IP addresses avoid `dns:`, which would ask the resolver and is rate-limited. */
 function targetOf(address: string): string {
   if (address.startsWith('unix:')) return address;
   if (/^\d+\.\d+\.\d+\.\d+:\d+$/.test(address)) return `ipv4:${address}`;
@@ -355,8 +355,8 @@ function linkOptions(options: RpcChannelOptions): ChannelOptions {
     // Each channel has its own connection: closing it really closes it, and no other identity is ever shared.
     'grpc.use_local_subchannel_pool': 1,
     'grpc.enable_channelz': 0,
-    // Retrying is for those who know the call. The retry buffer would also take writes that did not leave yet, and so
-    // hide a slow receiver from the sender.
+    // Only callers know whether a call can be retried. The retry buffer would also accept writes that have not been
+    // sent, and so hide a slow receiver from the sender.
     'grpc.enable_retries': 0,
     'grpc.per_rpc_retry_buffer_size': 0,
     ...(options.isFar === true && { 'grpc-node.flow_control_window': FAR_WINDOW_BYTES }),

@@ -15,7 +15,7 @@ import { type Method, methodsOf } from './contract.ts';
 import { MessageReader, MessageWriter } from './message-stream.ts';
 import { fromReportedFailure, refuseAborted } from './rpc-error.ts';
 
-/** Makes the methods of a service; RpcChannel gives them their types. With a pipe, calls of one answer go there. */
+/** Builds a service's methods, which RpcChannel gives their types. Unary calls use the pipe if there is one. */
 export function buildClient(serviceName: string, target: CallTarget, pipe: CallPipe | undefined): unknown {
   return Object.fromEntries(methodsOf(serviceName).map((method) => [method.name, buildCall(method, target, pipe)]));
 }
@@ -57,7 +57,7 @@ async function callOne(
   );
 }
 
-/** A call of its own: a stream of HTTP/2. */
+/** Makes a unary call on an HTTP/2 stream of its own, rather than through the pipe. */
 function callAlone(method: Method, target: CallTarget, bytes: Buffer, options: UnaryCallOptions): Promise<Buffer> {
   const metadata = metadataOf(options);
   const callOptions: CallOptions = { deadline: Date.now() + options.deadlineMs };
@@ -113,7 +113,7 @@ function callWithStream(
   refuseAborted(options.signal);
   const { path, requestSerialize, responseDeserialize } = method.definition;
   const answer = Promise.withResolvers<Buffer>();
-  // Whoever calls `end` gets the failure; one who does not has learned it from `write`.
+  // Avoids an unhandled rejection. The caller learns of the failure from `end` or from `write`.
   answer.promise.catch(() => undefined);
   const call = target
     .current()
@@ -183,7 +183,7 @@ function metadataOf(options: StreamCallOptions): Metadata {
   return metadata;
 }
 
-/** Cancels the call when the signal aborts. What it returns ends that, so that long-lived signals hold no calls. */
+/** Cancels the call when the signal aborts. Returns a function that unbinds, so long-lived signals retain no calls. */
 function bindSignal(signal: AbortSignal | undefined, cancel: () => void): () => void {
   if (signal === undefined) return () => undefined;
   signal.addEventListener('abort', cancel, { once: true });

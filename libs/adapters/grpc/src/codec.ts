@@ -70,7 +70,7 @@ export function decode(messageName: string, bytes: Uint8Array, entriesMax?: numb
   try {
     return codecOf(messageName).read(reader, buffer.length);
   } catch (error) {
-    // Numbers that go on behind the end are the library's to find, with errors of its own.
+    // The protobuf library throws its own errors for a number that runs past the end of the buffer.
     throw error instanceof RpcError ? error : codecRuntime.malformed(reader, messageName);
   }
 }
@@ -90,8 +90,8 @@ export function decodeResponse(method: Method, bytes: Uint8Array): unknown {
 }
 
 /**
- * Messages of which the leader puts the same object into what it sends to many nodes: their bytes are kept for as long
- * as the object is. It must not be changed afterwards, as nothing that is shared may be.
+ * Message types of which the leader sends the same object to many nodes. The encoded bytes are cached for the object's
+ * lifetime, so it must not be modified afterwards.
  */
 const SHARED: ReadonlySet<string> = new Set(['NodeNetwork', 'NodeNetworkChange', 'TaskSpec']);
 

@@ -100,7 +100,7 @@ function laterSendingCall(call: Promise<SendingCall>): SendingCall {
   };
 }
 
-/** For a result that its caller need not await. */
+/** Marks a rejection as handled, so that the caller need not await the promise. */
 function handled<T>(result: Promise<T>): Promise<T> {
   result.catch(() => undefined);
   return result;

@@ -22,14 +22,14 @@ export interface CallEnvironment {
   readonly logger: Logger;
   /** A unix socket: whoever may open it is trusted. */
   readonly local: boolean;
-  /** The cluster that this server belongs to; certificates of others are nobody's. */
+  /** The cluster that this server belongs to. Certificates of other clusters identify nobody. */
   readonly clusterId: () => string | undefined;
-  /** Whether a certificate hangs on a root that is trusted for nodes now. */
+  /** Whether a certificate chains to a root that is trusted for nodes now. */
   readonly admitsNode: (certificate: PeerCertificate) => boolean;
   /** Turns an error that handlers throw into what the caller may see; undefined: it is an internal error. */
   readonly mapError: (error: unknown) => RpcError | undefined;
   readonly messageSizeBytesMax: number;
-  /** The calls that run, by their way to be told to stop. */
+  /** The running calls, each with the controller that stops it. */
   readonly running: Set<RunningCall>;
 }
 
@@ -113,7 +113,7 @@ export function toGrpcHandler(
     const running: RunningCall = { isStream, controller: new AbortController() };
     environment.running.add(running);
     grpcCall.on('cancelled', () => {
-      // grpc-js says so after each call; only one that still runs was really given up.
+      // grpc-js emits this after every call. Only a call that is still running was really cancelled.
       if (!environment.running.has(running)) return;
       running.controller.abort(new RpcError('cancelled', 'The caller cancelled the call or lost its connection.'));
     });
@@ -184,7 +184,7 @@ export function toGrpcHandler(
   };
 }
 
-/** Not permission-denied: a node that has renewed since it connected only has to connect again. */
+/** The error for a retired root. Not permission-denied: a node that has since renewed only has to reconnect. */
 export function retiredRoot(): RpcError {
   return new RpcError(
     'unavailable',
@@ -222,7 +222,7 @@ export function directCaller(
   environment: CallEnvironment,
 ): DirectCaller {
   if (environment.local) return LOCAL_CALLER;
-  // Absent unless the certificate hangs on one of our roots, retired ones included, and is valid now.
+  // Absent unless the certificate chains to one of our roots, retired ones included, and is valid now.
   const certificate = grpcCall.getAuthContext().sslPeerCertificate;
   if (certificate === undefined) return { caller: { kind: 'anonymous' } };
   const user = userOfCertificate(certificate, environment.clusterId(), grpcCall.getPeer());
@@ -239,7 +239,7 @@ export function directCaller(
 export function failureOf(error: unknown, method: Method, environment: CallEnvironment): RpcError {
   const known = error instanceof RpcError ? error : environment.mapError(error);
   if (known !== undefined) return shortened(known);
-  // What went wrong inside is for the log alone; the id leads from one to the other.
+  // Details of an internal error go only to the log. The caller gets an ID by which to find them there.
   const errorId = randomBytes(4).toString('hex');
   environment.logger.error('rpc-failed', { method: method.shape.path, errorId, error });
   return new RpcError('internal', `Internal error ${errorId} in ${method.name}: see the manager's log.`);

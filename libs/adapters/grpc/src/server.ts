@@ -44,7 +44,7 @@ export interface RpcServerOptions {
 export interface RpcListener {
   /** The port in use; 0 for a unix socket. */
   readonly port: number;
-  /** Stops this one: see RpcServer.stop. */
+  /** Stops this listener. See RpcServer.stop. */
   stop(graceMs: number): Promise<void>;
 }
 
@@ -55,8 +55,8 @@ interface AddedService {
 }
 
 /**
- * Serves services of the contract on TLS and unix sockets. Services may be added while it listens. Who calls is
- * established here; whether they may is asked of the service's `authorise` before the request is looked at.
+ * Serves the contract's services on TLS and unix sockets. Services may be added while it listens. It authenticates the
+ * caller, and calls the service's `authorise` before it looks at the request.
  */
 export class RpcServer {
   private readonly options: RpcServerOptions;

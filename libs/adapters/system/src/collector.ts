@@ -2,11 +2,11 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /**
- * Has buffers count for the garbage collector like any other memory. Else V8 goes over the whole heap after each 64 MiB
- * of them, whatever that heap holds: a leader with thousands of nodes sends gigabytes, and did little else.
+ * Makes the garbage collector count buffers like heap memory. Otherwise V8 runs a full collection after every 64 MiB of
+ * buffers, which would take most of the time of a leader that sends gigabytes to thousands of nodes.
  *
- * To be called once, at the start of a process with a large heap. What is no longer in use may take as much memory as
- * what is: by itself, V8 would leave up to three times as much.
+ * Call it once, at the start of a process with a large heap. It also limits garbage to the size of the live heap. By
+ * default, V8 allows up to three times as much.
  */
 export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
@@ -27,20 +27,20 @@ export function collectAfterStart(): void {
   }, START_MS).unref();
 }
 
-/** Less than this is read between two collections, or nearly. */
+/** Smaller fills need no tuning: about this much is read between two collections anyway. */
 const FILLING_BYTES_MIN = 16 * 1024 * 1024;
-/** Both are read anew for each collection, and decide only when it is made and whether it moves old objects. */
+/** Safe to change at run time: V8 rereads both for each collection, and they only affect its timing and compaction. */
 const WHILE_FILLING = '--minor-gc-task-trigger=5 --no-compact';
 const V8_DEFAULTS = '--minor-gc-task-trigger=80 --compact';
 
 let fillingCount = 0;
 
 /**
- * Keeps the collector's pauses short while `fill` makes about `sizeBytes` of objects that stay, as from a snapshot.
- * Settles as `fill` does.
+ * Keeps garbage collection pauses short while `fill` creates about `sizeBytes` of long-lived objects, as from a
+ * snapshot. Settles as `fill` does.
  *
- * A pause takes as long as what survives takes to move. So young objects are collected 16 times as often, and old
- * ones stay where they are. Not for good: under ordinary work more would survive, and the heap would fragment.
+ * A pause is spent moving surviving objects, so young objects are collected 16 times as often, and old ones are not
+ * compacted. This is temporary: under ordinary work more objects would survive, and the heap would fragment.
  */
 export async function whileFillingHeap<T>(sizeBytes: number, fill: () => Promise<T>): Promise<T> {
   if (sizeBytes < FILLING_BYTES_MIN) return fill();

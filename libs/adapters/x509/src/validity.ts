@@ -7,7 +7,7 @@ export interface Validity {
   readonly untilMs: number;
 }
 
-/** A node checks its own certificate every few seconds. */
+/** Caches the last result, because a node checks its own certificate every few seconds. */
 let last: { readonly certificatePem: string; readonly validity: Validity } | undefined;
 
 /** Counted from when it was issued: that a certificate begins an hour earlier is only for the sake of slow clocks. */

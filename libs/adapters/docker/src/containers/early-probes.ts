@@ -14,8 +14,8 @@ const START_PROBES_MAX = 60;
 const UNSET: HealthConfig = { test: [], intervalMs: 0, timeoutMs: 0, startPeriodMs: 0, startIntervalMs: 0, retries: 0 };
 
 /**
- * Has the container probed often until it first passes, without letting a failure count sooner. An engine without start
- * intervals leaves that to the worker, which gets a label.
+ * Shortens the health check's interval until it first passes, without letting a failure count sooner. If the engine has
+ * no start intervals, a label tells the worker to run the early probes itself.
  */
 export function withEarlyProbes(
   creation: ContainerCreation,
@@ -43,8 +43,8 @@ export function withEarlyProbes(
 }
 
 /**
- * PostgreSQL and MySQL initialise a volume with a temporary server, which passes their usual checks. A volume that
- * exists may still be empty, as for the load of a dump or after a failed first start.
+ * Whether the container may initialise a volume. PostgreSQL and MySQL do that with a temporary server, which passes
+ * their usual checks. An existing volume may still be empty, as before a dump is loaded or after a failed first start.
  */
 function mayInitialise({ spec, labels, hasRunBefore }: ContainerCreation, image: ImageJson['Config']): boolean {
   const isKept = (target: string): boolean =>

@@ -22,7 +22,7 @@ export interface ImageResolutionOptions {
   readonly signal: AbortSignal;
 }
 
-/** Asks an image's registry, through an engine and as that is set up to. Rejects without an answer. */
+/** Resolves an image at its registry, through an engine and with that engine's settings. Rejects without an answer. */
 export async function resolveImage(options: ImageResolutionOptions): Promise<ResolveImageResponse> {
   const { image, registryAuth, signal } = options;
   const api = new EngineApi(options.socketPath);

@@ -4,7 +4,7 @@ import type { ContainerCreation } from '@skep/ports';
 const UNLIMITED_DRIVER = 'json-file';
 /** With one file, rotation would drop the whole log, and older engines would stop following it. */
 const DEFAULT_LIMIT = { 'max-size': '20m', 'max-file': '5' };
-/** The creation that others wait for may hang in a volume driver. */
+/** How long other creations wait for the one that reveals the engine's log options. It may hang in a volume driver. */
 const LEARNING_MS_MAX = 2_000;
 
 /**
@@ -22,7 +22,10 @@ export class LogLimit {
     this.learning = undefined;
   }
 
-  /** The creation to send. Undefined if the caller must find the engine's options out, which the others wait for. */
+  /**
+   * The creation to send, with a limit if it needs one. Undefined if the engine's log options are unknown: the caller
+   * must then find them out and call `learn`, which concurrent calls wait for.
+   */
   async apply(creation: ContainerCreation, defaultDriver: string | undefined): Promise<ContainerCreation | undefined> {
     if (this.limited(creation, defaultDriver) === undefined) {
       if (this.learning) await this.learning.promise;

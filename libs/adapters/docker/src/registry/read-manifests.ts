@@ -16,7 +16,7 @@ const MANIFEST_TYPES = [
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 const REDIRECTS_MAX = 3;
 
-/** For a 429 that names no time, and the most that one can ask for. */
+/** The pause after a 429 without Retry-After, and the longest pause that a registry can ask for. */
 const PAUSE_MS_DEFAULT = 3_600_000;
 const PAUSE_MS_MAX = 24 * 3_600_000;
 

@@ -67,7 +67,7 @@ export class Channel {
   private readonly frames: ReturnType<typeof readFrames>;
   private readonly closed: AbortSignal;
   private readonly encoder: FrameEncoder;
-  /** One for all messages: V8 frees such an object, and its buffers, only in a full collection. */
+  /** Reused for all messages, because V8 frees a zstd stream and its buffers only in a full collection. */
   private decompressor: Transform | undefined;
 
   constructor(stream: Duplex, compression: Compression = {}) {
@@ -103,7 +103,7 @@ export class Channel {
     return this.writeFrame(await this.encoder.encode(message, mayCompress));
   }
 
-  /** For a frame from another encoder. Both that and this channel must be standalone. */
+  /** Sends a frame from another encoder. That encoder and this channel must both have `isStandalone`. */
   writeFrame(frame: Buffer): Promise<void> {
     return new Promise((resolve, reject) => {
       const onClose = (): void => reject(connectionLost());
@@ -170,7 +170,7 @@ function createDecompressor(): Transform {
   return createZstdDecompress({ params, chunkSize: PIECE_BYTES });
 }
 
-/** What the stream gives for this input. */
+/** Writes the input to the zstd stream, and resolves with the output that it produces. */
 function passThrough(zstd: Transform, input: Uint8Array): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
