@@ -210,7 +210,7 @@ function privilegeDenial(question: Question, service: Service, remedy: string): 
   );
 }
 
-/** With these, one could read and change the audit records, DNS zones, and every stack's logs or backups. */
+/** Only admins may use the cluster's own secrets. They open audit records, DNS zones, and all logs or backups. */
 function clusterSecretDenial({ view, principal }: Question, reference: string): string | undefined {
   const secret = view.get('secret', reference) ?? view.byName('secret', reference);
   if (secret === undefined) return undefined;
@@ -248,7 +248,7 @@ function grantsOf(question: Question, service: Service): readonly Grant[] {
   return [...settings, ...ports, ...takeOverGrantsOf(principal, spec), ...importGrantsOf(principal, spec), ...ofStacks];
 }
 
-/** The label opens the anonymous volumes of any container on a node. */
+/** The import label needs an admin, because it gives access to the anonymous volumes of any container on a node. */
 function importGrantsOf(principal: Principal, { annotations: { name, labels } }: ServiceSpec): readonly Grant[] {
   const containerIds = labels[IMPORTED_FROM_LABEL];
   const action = `Giving the service "${name}" the label ${IMPORTED_FROM_LABEL}`;
@@ -314,7 +314,10 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
   ];
 }
 
-/** An exact host takes requests from a wildcard, and a wildcard takes them when an exact host goes. */
+/**
+ * Why the caller may not route this host: a service outside its stacks has an overlapping one. An exact host takes
+ * requests from a wildcard, and a wildcard takes them when an exact host is removed.
+ */
 function hostDenial(view: StoreView, principal: Principal, host: string): string | undefined {
   if (principal.stacks.length === 0) return undefined;
   return firstOf(view.list('service'), (object) => {

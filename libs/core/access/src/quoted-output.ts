@@ -12,7 +12,10 @@ export interface Quoting {
   readonly quoted?: QuotedOutput | undefined;
 }
 
-/** The record as a viewer sees it. Until an upgrade has ended, any message of one without `quoted` may quote output. */
+/**
+ * The record without quoted output, as a viewer sees it. Until the cluster's upgrade has ended, a record without
+ * `quoted` may quote output too, so all its messages are redacted.
+ */
 export function withoutOutput<T extends Quoting>(view: StoreView, record: T): T {
   const { quoted } = record;
   if (quoted) return redactTexts(record, (text) => withoutQuotes(text, quoted.outputs));
@@ -20,7 +23,7 @@ export function withoutOutput<T extends Quoting>(view: StoreView, record: T): T 
   return isRecorded ? record : redactTexts(record, () => REDACTED);
 }
 
-/** Adds to `quoted` those of the outputs that the record's messages have. `stored` is its previous version. */
+/** Records in `quoted` the outputs that the record's messages quote. `stored` is the record's previous version. */
 export function withQuotedOutput<T extends Quoting>(record: T, stored: T, outputs: readonly string[]): T {
   const texts = textsOf(record);
   const used = outputs.filter((output) => texts.some((text) => rangesOf(text, output).length > 0));

@@ -40,7 +40,7 @@ function publicNamesOf(serviceName: string, { container }: TaskSpec): readonly s
   return [serviceName.replace(/_.*/, '_'), container.image.replace(/@.*/, '')];
 }
 
-/** Also in its former versions, which are stored as differences and are therefore computed again. */
+/** Redacts a service and its former versions. Those are stored as differences, which are therefore recomputed. */
 export function redactService(original: Service): Redacted<Service> {
   return cached(SERVICES, original, () => {
     const hidden: unknown[] = [];
@@ -73,7 +73,10 @@ export function serviceRedactor(view: StoreView, service: Service): Redactor {
   return messageRedactor(service, [...hidden, ...new Set(failed.flatMap((task) => redactTaskSpec(task).hidden))]);
 }
 
-/** The values of a version that has left the history are unknown, so the errors from its time are removed whole. */
+/**
+ * Removes hidden values from a service's messages. The values of a version that has left the history are unknown, so
+ * the errors from its time are removed whole.
+ */
 function messageRedactor({ spec, history, updateStatus, jobStatus }: Service, hidden: readonly unknown[]): Redactor {
   const { version = 1, sinceAtMs = 0 } = history?.former.at(-1) ?? history ?? {};
   const isOlder = ({ startedAtMs }: { readonly startedAtMs: number }): boolean =>

@@ -140,7 +140,7 @@ function seesShared(view: StoreView, principal: Principal, { kind, object }: Sha
   );
 }
 
-/** A node lists the volumes, containers and published ports of every stack. */
+/** The node without the volumes, containers and published ports of stacks that the caller may not see. */
 function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
   if (principal.stacks.length === 0) return node;
   const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack));

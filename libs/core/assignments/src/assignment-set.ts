@@ -31,7 +31,7 @@ export function computeAssignments(
     });
 }
 
-/** A worker takes the host name from the spec, whoever has chosen it. */
+/** Copies the host name that the managers have chosen into the spec, which is where a worker reads it. */
 function withHostname(task: Task): Task {
   const { hostname, spec } = task;
   return hostname === undefined ? task : { ...task, spec: { ...spec, container: { ...spec.container, hostname } } };
@@ -110,7 +110,7 @@ export function diffRetainedAssignments(held: HeldAssignments, next: readonly Ta
 
 /** Whether two versions of a task ask the same of a worker. A task's spec never changes, so it is not compared. */
 function isSameOrder(a: Task, b: Task): boolean {
-  // Asked first, since an order that was withheld makes a difference between two of the same version.
+  // Compared before the version, because a withheld stop changes the desired state without changing the version.
   if (a.desiredState !== b.desiredState) return false;
   if (a === b || a.meta.versionIndex === b.meta.versionIndex) return true;
   return a.startNotBeforeMs === b.startNotBeforeMs && deepEqual(a.networks, b.networks) && deepEqual(a.ports, b.ports);

@@ -10,7 +10,7 @@ import {
   templateContextOf,
 } from '@skep/objects';
 
-/** What the names of a service are made from beyond its own and its aliases; undefined when there is nothing. */
+/** The stack, ports and container name from which a service's further DNS names derive. Undefined if it has none. */
 export function namingOf(service: Service): ServiceNaming | undefined {
   const stack = service.spec.annotations.labels[STACK_LABEL] ?? '';
   const ports = service.endpoint.ports

@@ -80,7 +80,7 @@ function endingServicesOf(view: StoreView, services: readonly Service[]): Pick<N
   return ending.length === 0 ? {} : { endingServices: { serviceIds: ending.map(({ id }) => id).sort(compareText) } };
 }
 
-/** A tag may have moved, so only an image with a digest can be pulled again. */
+/** The images of former versions that a node may remove and pull again. They need a digest, as a tag may have moved. */
 function formerImagesOf(services: readonly Service[], node: Node | undefined): readonly FormerImage[] {
   const current = new Set(services.map(({ spec }) => spec.task.container.image));
   const isFilling = node?.description?.faults?.items.some(
@@ -119,7 +119,7 @@ function compareVolumes(a: NodeVolume, b: NodeVolume): number {
   return compareText(a.volumeId, b.volumeId);
 }
 
-/** Only what is scaled by the use of its containers need be measured. */
+/** The order to measure a service's tasks. Empty unless it is autoscaled by CPU or memory. */
 function measurementOf({ id, spec }: Service): readonly MeasuredService[] {
   const config = resolveAutoscale(spec.autoscale);
   if (config === undefined || (config.cpuPercent === undefined && config.memoryPercent === undefined)) return [];
@@ -140,5 +140,5 @@ function imagesOf(service: Service): readonly string[] {
   return found;
 }
 
-/** Worked out once for each version of a service, since all of its nodes are told, and each task of theirs asks. */
+/** Caches `imagesOf` for each version of a service, because it is needed for every task on every node. */
 const images = new WeakMap<Service, readonly string[]>();

@@ -19,7 +19,7 @@ import { present } from './network-builders.ts';
 import type { PlacedPort } from './routed-ports.ts';
 import { routableTasks, type ServedRoutes } from './served-routes.ts';
 
-/** The paths to a service's tasks. They outlast the service, since a proxy may hear of its removal late. */
+/** The ports at which proxies reach a service's tasks. They outlast it, as a proxy may hear of its removal late. */
 export function placedPortsOf(view: StoreView, serviceId: string): PlacedPort[] {
   const service = view.get('service', serviceId);
   const readiness = service && new RouteReadiness(view, service);

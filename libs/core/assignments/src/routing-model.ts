@@ -151,7 +151,7 @@ export class RoutingModel {
     for (const { serviceId } of view.tasksOnNode(after.id)) this.touch(serviceId, view);
   }
 
-  /** A shutdown is left to the worker. It saves what it is sent, and would still be leaving after the reboot. */
+  /** A shutdown is ignored here: the worker saves what it is sent, and would still be `leaving` after the reboot. */
   private roleOf(node: Node): ProxyRole {
     if (!isProxyNode(this.settings, node)) return 'none';
     return node.spec.availability === 'drain' ? 'leaving' : 'serving';

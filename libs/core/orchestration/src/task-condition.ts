@@ -370,8 +370,8 @@ export class ServiceContext extends Moment {
   }
 
   /**
-   * Whether nothing but its node's silence speaks against the task, so that it need not be told to stop before its
-   * replacement serves. A fenced task has stopped by the time it is replaced.
+   * Whether the task's only fault is that its node is down, so that it need not be told to stop before its replacement
+   * serves. False with fencing, since such a task has stopped by the time it is replaced.
    */
   mayBeStranded(task: Task): boolean {
     const node = this.nodeOf(task);

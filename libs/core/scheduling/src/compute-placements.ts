@@ -80,7 +80,10 @@ function awaitsReturnedTask(view: StoreView, { standsInFor }: Task): boolean {
   return original !== undefined && hasReturned(view, original);
 }
 
-/** Only its service says where a volume binds a task. Without one, it would create an empty copy on any node. */
+/**
+ * Whether a task with a local volume has lost its service. Only the service says where the volume binds the task, so it
+ * would create an empty copy on any node.
+ */
 function isOrphanWithVolume(view: StoreView, { serviceId, spec }: Task): boolean {
   return spec.container.mounts.some(isLocalVolume) && view.get('service', serviceId) === undefined;
 }

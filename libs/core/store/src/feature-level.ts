@@ -40,8 +40,8 @@ export function computeFeatureLevel(supportedByMembers: readonly number[], inUse
 }
 
 /**
- * The cluster uses a level that this program does not support. Terminal: it would come to other objects than the other
- * managers do, or fail to read what they write.
+ * The cluster uses a level that this program does not support. This is fatal: the program would compute different
+ * objects from the other managers, or fail to read what they write.
  */
 export class FeatureLevelError extends Error {
   override readonly name = 'FeatureLevelError';

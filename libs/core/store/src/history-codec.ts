@@ -10,10 +10,10 @@ import { isWrittenAlike } from './written-alike.ts';
 type AnyObject = StoredObjects[ObjectKind];
 
 /**
- * An event as it stands in a snapshot. `before` is left out where an event before it has said it, and `after` where it
- * is the object as the snapshot holds it: mostly an event is its name and nothing else. `changes`, from format 3 on,
- * stand for the `after` of an update. From format 4 on, a task's first event can refer to its spec. Later ones cannot,
- * because their lines are reused in other snapshots.
+ * An event as a snapshot stores it. `before` is omitted if an earlier event gives it, and `after` if it equals the
+ * snapshot's object, so most events have only an action, a kind and an ID. From format 3 on, `changes` replace the
+ * `after` of an update. From format 4 on, a task's first event can refer to its spec. Later ones cannot, because their
+ * lines are reused in other snapshots.
  */
 interface WrittenEvent {
   readonly action: ChangeEvent['action'];
@@ -31,8 +31,8 @@ interface Span {
 }
 
 /**
- * The lines of commits in the midst of their objects' histories, with patches. Those say the same in every snapshot
- * that holds them, and finding their patches is the dearest part of a history. A line goes when its commit does.
+ * Caches the lines of commits that are in the middle of their objects' histories. Such a line is the same in every
+ * snapshot, and computing its patches is the most expensive part of writing a history.
  */
 const innerLines = new WeakMap<RetainedCommit, string>();
 
@@ -132,8 +132,8 @@ export class HistoryReader {
 }
 
 /**
- * What makes the one of the other, down to the order of the fields: who reads it must write the same snapshots as who
- * was there. Undefined when only the whole object tells that, as after an update that was logged whole.
+ * The changes that turn `from` into `to`, including the order of fields, so that a manager that reads them writes the
+ * same snapshots as the others. Undefined if no patch does that, as after an update that was logged whole.
  */
 function exactChanges(from: AnyObject, to: AnyObject): readonly PartChange[] | undefined {
   const changes = changesOf(from, to);

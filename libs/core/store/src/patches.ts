@@ -13,13 +13,13 @@ import type {
 } from './types.ts';
 import { isWrittenAlike } from './written-alike.ts';
 
-/** Of an object of which more parts have changed, the whole is shorter to say and quicker to read. */
+/** If more parts of an object have changed, the whole object is smaller and faster to read than a patch. */
 const PARTS_CHANGED_MAX = 64;
 
 /**
- * A change as it goes into the log. An object that is updated is written as what differs from the version that the
- * change was based on: what a write costs does not depend on what the object holds besides. `view` is the leader's;
- * what it holds meanwhile does not matter to whoever applies the transaction.
+ * A change as it is written to the log. An update becomes a patch against the version that it was based on, so its cost
+ * does not depend on the object's size. `view` is the leader's. The result of applying the transaction does not depend
+ * on what the view holds by now.
  */
 export function toTransaction(view: StoreView, change: Change, atMs: number): Transaction {
   const { preconditions } = change;
@@ -31,10 +31,10 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
     const id = action.action === 'remove' ? action.id : action.object.id;
     const precondition = basedOn.get(id)?.findLast(({ kind }) => kind === action.kind);
     if (precondition === undefined) return action;
-    // Whatever comes behind it in this transaction finds another version.
+    // Later actions of this transaction find the object changed, so they cannot be based on this version.
     basedOn.delete(id);
     const patch = patchOf(view, action, precondition.versionIndex);
-    // Says by itself what it is based on.
+    // A patch names its base version, so it needs no separate precondition.
     if (patch !== undefined) left.delete(precondition);
     return patch ?? action;
   });

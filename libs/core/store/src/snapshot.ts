@@ -64,7 +64,7 @@ export interface SnapshotContents {
 /** Where the objects of a snapshot go, one by one, as they are read. */
 export interface ObjectSink {
   take(object: StoredObject): void;
-  /** One that was taken before. */
+  /** An object that was passed to `take` earlier. */
   get(kind: ObjectKind, id: string): StoredObjects[ObjectKind] | undefined;
 }
 
@@ -76,8 +76,8 @@ interface Header {
 }
 
 /**
- * Reads a snapshot line by line, as they come from disk or from the leader. Nothing is left for the end: each line
- * costs what it holds. Throws StoreFormatError.
+ * Reads a snapshot line by line, from disk or from the leader. Each line is fully processed when it arrives, so no long
+ * step is left for the end. Throws StoreFormatError.
  */
 export class SnapshotReader {
   private readonly sink: ObjectSink;

@@ -35,7 +35,7 @@ export interface StoreReader {
   finish(): Store;
 }
 
-/** In a conflict: any version would have done, and there was none. */
+/** A conflict's `wanted` version if the object only had to exist. */
 export const ANY_VERSION = -1;
 
 /**
@@ -141,8 +141,8 @@ export class Store implements StoreView {
   }
 
   /**
-   * Goes on at a later version with an empty history, as a cluster does that has lost its newest changes. Whoever has
-   * seen a version that was lost must list again: to tell what came after it would pass over what was undone.
+   * Continues at a later version with an empty history, for a cluster that has lost its newest changes. A watcher that
+   * has seen a lost version must list again, because later events would not tell it what was undone.
    */
   skipTo(versionIndex: number): void {
     assert(versionIndex >= this.index, `version ${versionIndex} must not be before ${this.index}`);
@@ -167,8 +167,8 @@ export class Store implements StoreView {
   }
 
   /**
-   * The same for a caller that reads the lines itself, as they come: each one takes its place as it is pushed. What
-   * `former` holds just as the snapshot does is taken from there: who is a little behind needs no memory for two.
+   * Like `restore`, for a caller that pushes the lines as they arrive. Objects that are identical in `former` are
+   * reused, so a manager that is only a little behind does not need memory for two stores.
    */
   static reader(former?: Pick<StoreView, 'get'>): StoreReader {
     const store = new Store();
@@ -212,7 +212,7 @@ export class Store implements StoreView {
     this.history = other.history;
   }
 
-  /** One object of a snapshot. `former`: what had its id in another store. */
+  /** Adds one object of a snapshot. `former`, the object with its ID in the previous store, is reused if equal. */
   private take({ kind, object }: StoredObject, former?: AnyObject): void {
     const table = this.tables[kind] as ObjectTable<AnyObject>;
     if (table.get(object.id) !== undefined || table.holderOfName(object) !== undefined) {
@@ -233,7 +233,7 @@ export class Store implements StoreView {
     return undefined;
   }
 
-  /** One action, done and told as an event, or refused without a trace. */
+  /** Applies one action and returns its event. A refused action changes nothing. */
   private perform(
     action: Transaction['actions'][number],
     stamp: { readonly versionIndex: number; readonly atMs: number },
@@ -274,14 +274,14 @@ export class Store implements StoreView {
       };
     }
     if (kind === 'task') {
-      // What was made by changes has all else from the task that it was made from.
+      // A task that was built from changes already shares its other parts with the task that it derives from.
       const isWritten = 'object' in action;
       this.shareParts(after as Task, { before: before as Task | undefined, isWritten });
     }
     return this.replace(kind, before, after);
   }
 
-  /** Has the task, which nobody else holds yet, share with others what it can. `isWritten`: it came as a whole. */
+  /** Interns the parts of a task that nobody else refers to yet, to save memory. `isWritten`: it was logged whole. */
   private shareParts(task: Task, { before, isWritten }: { before: Task | undefined; isWritten: boolean }): void {
     const { taskInterner: taskParts } = this.contents;
     if (isWritten) taskParts.share(task, before);
@@ -307,7 +307,7 @@ export class Store implements StoreView {
   }
 }
 
-/** What an entry that removes objects does not hold of them, but a history does. */
+/** The JSON size of the objects that a commit removes. The history retains them, but the log entry has only IDs. */
 function removedBytes({ events }: CommitEvent): number {
   let length = 0;
   for (const event of events) {
@@ -317,7 +317,7 @@ function removedBytes({ events }: CommitEvent): number {
   return length;
 }
 
-/** Of the object that is to be updated or removed. */
+/** The version that an update or a removal expects its object to have. */
 function versionWantedBy(action: Transaction['actions'][number]): number {
   if (action.action === 'patch') return action.versionIndex;
   return action.action === 'update' ? action.object.meta.versionIndex || ANY_VERSION : ANY_VERSION;

@@ -68,9 +68,9 @@ export type StoreAction =
   | { readonly action: 'remove'; readonly kind: ObjectKind; readonly id: string };
 
 /**
- * An update as the log carries it where it can: what differs from the version of the object that it was based on. A
- * conflict when the object is at another one. The cluster is always written whole: from its feature level, a program
- * that is too old learns in time that it is.
+ * An update that is logged as the difference from the version that it was based on. It conflicts if the object is at
+ * another version. The cluster is always written whole, so that a program that is too old can read its feature level in
+ * time.
  */
 export interface PatchAction {
   readonly action: 'patch';
@@ -81,14 +81,14 @@ export interface PatchAction {
 }
 
 /**
- * The creation of a task as the log carries it where it can: what differs from another one, that was created right
- * before it in the same transaction. Those of a service come so, and have nearly everything in common.
+ * The creation of a task, logged as the difference from the task that was created just before it in the same
+ * transaction. A service's tasks are created together, and have nearly everything in common.
  */
 export interface CopyAction {
   readonly action: 'copy';
   readonly kind: 'task';
   readonly id: string;
-  /** Id of the other one. */
+  /** The ID of the task that is copied. */
   readonly of: string;
   readonly changes: readonly PartChange[];
 }
@@ -149,9 +149,8 @@ export interface CommitEvent {
 /**
  * How applying a transaction ended; the same on every manager. Anything but `applied` changed nothing.
  * - conflict: a precondition did not hold, an object to create exists, or one to update or remove does not. `wanted`
- *   and
- *   `found` are versions; 0: not there. `wanted` is ANY_VERSION where any would have done. For a secret or config that
- *   was to be removed, the object is a service that uses it.
+ *   and `found` are versions; 0: not there. `wanted` is ANY_VERSION where any would have done. For a secret or config
+ *   that was to be removed, the object is a service that uses it.
  * - name-taken: the name belongs to another object of its kind (without regard to case).
  */
 export type ApplyOutcome =
@@ -176,7 +175,7 @@ export interface StoreView {
   readonly changes: RecentChanges;
   get<K extends ObjectKind>(kind: K, id: string): StoredObjects[K] | undefined;
   list<K extends ObjectKind>(kind: K): readonly StoredObjects[K][];
-  /** As `list`, for long work in steps: costs next to nothing until it is gone through, which it can be once. */
+  /** Like `list`, for long work in steps. It costs almost nothing until it is iterated, which is possible only once. */
   capture<K extends ObjectKind>(kind: K): Iterable<StoredObjects[K]>;
   count(kind: ObjectKind): number;
   /**
@@ -203,7 +202,7 @@ export interface StoreView {
 export interface RecentChanges {
   /** Every change after this version is held. */
   readonly floor: number;
-  /** What came after it fills at most half of what can be held: a place before it will soon be no longer held. */
+  /** The changes after this version fill at most half of the history. Earlier versions will soon be dropped. */
   readonly middle: number;
   /** At most `limit` of the commits after a version, oldest first; undefined when some of them are no longer held. */
   after(versionIndex: number, limit: number): readonly CommitEvent[] | undefined;

@@ -1,6 +1,6 @@
 import type { PortConfig } from '@skep/contracts';
 
-/** What a worker knows of a task's container at one moment. Absence is `undefined`, told by whoever looks. */
+/** What a worker knows of a task's container at one moment. Callers pass `undefined` if there is no container. */
 export interface ContainerFacts {
   readonly id: string;
   readonly status: 'created' | 'running' | 'paused' | 'restarting' | 'removing' | 'exited' | 'dead';

@@ -64,14 +64,14 @@ export function noteProgress(status: TaskStatus, message: string): TaskStatus {
 
 const MEBIBYTE = 2 ** 20;
 
-/** As `noteProgress`, of a pull that has got so far. What follows it drops the number. */
+/** Like `noteProgress`, with the bytes that a pull has fetched. The next change of the status drops that number. */
 export function notePull(status: TaskStatus, image: string, pulledBytes: number): TaskStatus {
   if (pulledBytes <= (status.pulledBytes ?? 0)) return status;
   const message = `pulling image ${image}: ${Math.ceil(pulledBytes / MEBIBYTE)} MiB so far`;
   return { ...noteProgress(status, message), pulledBytes };
 }
 
-/** As `notePull`, of a copy from another node. Only a finished one outlasts what follows it. */
+/** Like `notePull`, for a copy from another node. Later statuses keep the transfer only if it has finished. */
 export function noteTransfer(status: TaskStatus, image: string, transfer: ImageTransfer): TaskStatus {
   return { ...noteProgress(status, describeTransfer(image, transfer)), pulledBytes: transfer.doneBytes, transfer };
 }
@@ -144,7 +144,7 @@ function withFirstStart(next: TaskStatus, before: TaskStatus, { newVolume, healt
     : { ...next, firstStart: { volume: newVolume, hasHealthCheck } };
 }
 
-/** No container that runs or ran: lost when there was one, else still to come. */
+/** The status without a container that runs or ran: failed if the task has had one, and otherwise unchanged. */
 function lostOrNotYet(task: TaskInProgress, container: ContainerFacts | undefined, nowMs: number): TaskStatus {
   const { status } = task;
   const position = { desired: task.desired, observed: status.state };
@@ -193,11 +193,11 @@ function afterStop(task: TaskInProgress, stop: Sighting, nowMs: number): TaskSta
     const message = task.stopReason ?? 'shut down';
     return moveTo(status, { state: 'shutdown', message, error: '', nowMs, ...seen });
   }
-  // Nothing but bad health makes the machine stop what should run.
+  // A task that should run is only ever stopped for being unhealthy.
   return moveTo(status, { state: 'failed', message: 'stopped', error: unhealthyError(probeOutput), nowMs, ...seen });
 }
 
-/** Of a probe's output, which the engine cuts at 4 KiB; the reason of a failure is mostly at the end. */
+/** How much of the end of a probe's output is kept, where the reason usually is. The engine cuts it at 4 KiB. */
 const PROBE_OUTPUT_LENGTH_MAX = 500;
 
 function unhealthyError(probeOutput: string): string {

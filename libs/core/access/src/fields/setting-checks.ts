@@ -28,7 +28,10 @@ export function volumeOptionsReachNode(driver: string, options: TextMap): boolea
   return !SAFE_VOLUME_TYPES.includes(options['type'] ?? '') || flags.some((flag) => /^(r?bind|remount)$/.test(flag));
 }
 
-/** Without a name, the options go to the node's default driver, which can be any. The phrase has no option's value. */
+/**
+ * Names the unsafe log driver or option, if any, without quoting a value. With no driver named, the options go to the
+ * node's default driver, which can be any.
+ */
 export function findUnsafeLogging(driver: string, options: TextMap): string | undefined {
   if (driver !== '') return SAFE_LOG_DRIVERS.includes(driver) ? undefined : `the log driver ${driver}`;
   const option = Object.keys(options).find((name) => !SAFE_LOG_OPTION.test(name));
@@ -62,7 +65,7 @@ export function readsTimeZone({ source, readOnly, createSource, propagation = 'r
   return TIME_ZONE_FILES.includes(source) && readOnly && isPlain;
 }
 
-/** `NAME:/target[:options]`, or the target of an anonymous volume alone, is no bind mount. */
+/** Describes an entry of Docker's `Binds` if it is a bind mount. `NAME:/target[:options]` or a bare target is not. */
 export function findBindMount(bind: unknown): string | false {
   const [source = '', target] = typeof bind === 'string' ? bind.split(':') : ['', ''];
   return target !== undefined && !VOLUME_NAME.test(source) && `the bind mount of ${source}`;

@@ -12,7 +12,7 @@ import { isLocalVolume, pinningOf } from '../volumes/local-volumes.ts';
 import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
 
 export const BACKUP_METHODS = ['stop', 'pause', 'live', 'dump'] as const;
-/** Those that have a built-in recipe. */
+/** The databases that have a built-in backup recipe. */
 export const BACKUP_DATABASES = ['postgres', 'mariadb', 'mysql'] as const;
 export type BackupDatabase = (typeof BACKUP_DATABASES)[number];
 export const RETENTION_PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
@@ -45,7 +45,7 @@ export function toDefaultPolicy(
   };
 }
 
-/** Whether it only says if the stack's backups cover the volume. Such a policy is no reason to pin or to refuse. */
+/** Whether the policy only says if the stack's backups cover the volume. That is no reason for a pin or a refusal. */
 export function isDefaultPolicy(policy: VolumeBackupPolicy): boolean {
   const { volume, stack, excluded = false } = policy;
   return (excluded || stack !== undefined) && deepEqual(policy, toDefaultPolicy(volume, stack, excluded));

@@ -92,7 +92,7 @@ function withPolicies(
   return { ...spec, backups: { items: policies.toSorted((a, b) => rankOf(a) - rankOf(b)) } };
 }
 
-/** The same service if possible. Otherwise the one that had the volume's policy then, or the likeliest server. */
+/** The restored service that gets the policy: its holder, else the one that held it then, else the likeliest server. */
 function chooseHeir(restored: readonly ServiceSpec[], { holder, policy }: HeldPolicy): ServiceSpec | undefined {
   const { volume } = policy;
   const users = restored.filter((spec) => canHoldPolicy(spec, policy));
@@ -109,7 +109,7 @@ function chooseHeir(restored: readonly ServiceSpec[], { holder, policy }: HeldPo
   );
 }
 
-/** A policy stays even if nothing else is in it, or the one that the volume's pin has stored would come into force. */
+/** Replaces the policy's `stack`. An otherwise empty policy is kept, or the one stored in the pin would apply. */
 function withStackPolicy(
   { stack: _, ...policy }: VolumeBackupPolicy,
   stack: StackBackupPolicy | undefined,

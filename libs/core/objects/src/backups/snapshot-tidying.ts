@@ -37,14 +37,14 @@ const PERIOD_OF: Readonly<Record<(typeof RETENTION_PERIODS)[number], (snapshot: 
 /** What decides about the backups of a volume that has a policy. */
 export interface RetentionRule {
   readonly retention: BackupRetention;
-  /** Of the current copy. Backups of any other never expire. Undefined if it is not known. */
+  /** The identity of the volume's current copy, if known. Backups of any other copy never expire. */
   readonly identity: string | undefined;
   readonly stack: string | undefined;
   /** Its retention is to be applied now. */
   readonly isDue: boolean;
 }
 
-/** The cluster's snapshots that count by a receipt alone, with the tags that they are to get. */
+/** The cluster's snapshots that a receipt confirms but that are not tagged as good yet, with the tags to add. */
 export function findUntagged(
   snapshots: readonly RepositorySnapshot[],
   clusterId: string,

@@ -7,8 +7,8 @@ export const GOOD_TAG = 'good';
 /** On a small snapshot that confirms others. Writing it needs no exclusive lock, unlike tagging them. */
 export const RECEIPT_TAG = 'receipt';
 /**
- * The tags of small snapshots that say which others have passed or failed a verification. Restored cluster state would
- * not know.
+ * The tags of small snapshots that record which others have passed or failed a verification. This is kept in the
+ * repository because a cluster whose state was restored would not know it.
  */
 export const VERDICT_KINDS = ['proof', 'rejection'] as const;
 export type VerdictKind = (typeof VERDICT_KINDS)[number];
@@ -117,7 +117,7 @@ export function oldestFirst(snapshots: readonly RepositorySnapshot[]): readonly 
     .map(({ snapshot }) => snapshot);
 }
 
-/** Its date, unless that would put it before a snapshot that already existed. */
+/** A snapshot's sort key: its date, unless that would put it before a snapshot that already existed. */
 function positionOf({ takenAtMs, tags }: RepositorySnapshot): number {
   const after = tags.find((tag) => /^after=\d{1,15}$/.test(tag))?.slice('after='.length);
   return after === undefined ? takenAtMs : Math.max(takenAtMs, Number(after) + 1);
@@ -183,7 +183,7 @@ function parseRun(text: string): readonly CompletedRun[] {
   return serviceId === undefined ? [] : [{ serviceId, number: Number(number), endedAtMs: Number(endedAtMs) }];
 }
 
-/** Users may add tags of their own, in any form. */
+/** Parses NAME=VALUE. Empty for any other form, because users may add tags of their own. */
 function parseTag(tag: string): readonly (readonly [string, string])[] {
   const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(tag) ?? [];
   try {
@@ -230,8 +230,8 @@ export function latestSnapshot(snapshots: readonly VolumeSnapshot[], query: Snap
 }
 
 /**
- * A scheduled backup of a freshly initialised volume would become the one that a restore picks. `snapshots` are those
- * with the volume's name. `stack` is given if the backup is one of the whole stack.
+ * Why a scheduled backup must not run: the volume looks freshly initialised, and its backup would become the one that a
+ * restore picks. `snapshots` are those with the volume's name. `stack` is given for a backup of the whole stack.
  */
 export function findTakeoverProblem(
   snapshots: readonly VolumeSnapshot[],

@@ -4,7 +4,7 @@ import type { ImageName, ServiceSpec } from '@skep/contracts';
 /** On a service: the stack whose limited users may supply its image. */
 export const IMAGE_FROM_LABEL = 'com.skep.image-from';
 
-/** The record with the image that the name means for a stack. Without one of its own, that is the latest. */
+/** The record with the image that the name means for a stack: the stack's own if it has one, otherwise the latest. */
 export function imageNameFor(record: ImageName | undefined, stack: string | undefined): ImageName | undefined {
   const own = record?.owners?.images.find((one) => one.stack === stack);
   if (record === undefined || own === undefined || own.imageId === record.imageId) return record;

@@ -16,7 +16,7 @@ export const ROUTES_LABEL = 'com.skep.routes';
 export const PROXY_HTTP_PORT = 80;
 export const PROXY_HTTPS_PORT = 443;
 
-/** Ubuntu 22.04's first. Early releases of 2.4 close idle connections at a reload. */
+/** The version that Ubuntu 22.04 first shipped. Earlier releases of 2.4 close idle connections at a reload. */
 export const HAPROXY_VERSION_MIN = '2.4.14';
 export const HAPROXY_REMEDY = `Install the package haproxy, version ${HAPROXY_VERSION_MIN} or later.`;
 
@@ -59,7 +59,7 @@ export function routeUrl(route: Route): string {
 
 export const UNCHANGED_RESPONSES: RouteResponses = { compress: false, headers: [] };
 
-/** The fields that clients have learnt together, each with the value that turns it off. */
+/** Route fields that older clients lack, grouped as they were added, each with the value that turns it off. */
 const LATER_FIELDS: readonly Partial<Route>[] = [
   { exact: false, hsts: false, backendTls: false },
   { responses: UNCHANGED_RESPONSES },

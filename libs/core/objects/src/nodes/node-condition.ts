@@ -10,7 +10,7 @@ export function hasStoppedWorker({ status }: Node): boolean {
   return status.state !== 'down' && status.mayBeStalled === true;
 }
 
-/** The kind of fault that keeps tasks off a node with a session; what any other node last said may be out of date. */
+/** The kind of fault that keeps tasks off a ready node. Undefined for other nodes, whose last report may be stale. */
 export function blockingFaultOf({ status, description }: Node): string | undefined {
   if (status.state !== 'ready') return undefined;
   if (description?.plannedStop !== undefined) return 'stopping';

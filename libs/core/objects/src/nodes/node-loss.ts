@@ -8,7 +8,7 @@ const FENCE_AFTER_MS_MIN = 5_000;
 /** Longer waits say nothing: a node that has been down for so long has lost its tasks' addresses. */
 const WAIT_MS_MAX = 24 * 60 * 60 * 1000;
 
-/** What a service wants of a node that is down, with nothing left open. */
+/** A service's policy for a node that is down, with all defaults filled in. */
 export interface ResolvedNodeDownPolicy {
   readonly action: NodeDownAction;
   readonly delayMs: number;

@@ -98,7 +98,7 @@ export function computeMerge(input: MergeInput, found: ReadonlyMap<string, Conte
   for (const folder of pathsOf(having('conflict')).flatMap(ancestorsOf))
     if (found.get(folder) === 'sent-folder' && verdicts.get(folder) === 'safe') verdicts.set(folder, 'conflict');
   const unapplied = { conflicts: pathsOf(having('conflict')), databases: pathsOf(having('database')) };
-  // Data that the project has no part in gets all of its first files, or none.
+  // A volume that has never had the project's files gets all of them, or none.
   if (input.base === undefined && unapplied.conflicts.length > 0)
     return { ...unapplied, applied: [], adopted: [], base: undefined };
   const applied = having('forced', 'safe');
@@ -149,7 +149,7 @@ function judge(
   if (present === 'folder' && after === undefined) return 'done';
   if (isForced(input, edit)) return 'forced';
   if (use === 'new' || present === 'sent-folder') return 'safe';
-  // An empty file, such as acme.json, only stands for the one that a container has filled.
+  // An empty file in the project, such as acme.json, is only a placeholder for the one that a container has filled.
   if (before === undefined && after?.kind === 'file' && after.size === 0 && present?.startsWith('file')) return 'done';
   if (adopted.includes(path)) return after === undefined ? 'done' : 'conflict';
   const wouldMix = base === undefined && use === 'written' && after?.kind !== 'folder';

@@ -1,7 +1,7 @@
 // The list of a mount's sent files. Nodes store it as JSON, whose SHA-256 is its ID.
 import { compareText } from '@skep/base';
 
-/** For one stack. Folders are counted separately, up to the same number. */
+/** The most files that one stack may send. Folders are counted separately, up to the same number. */
 export const PROJECT_FILES_MAX = 10_000;
 export const PROJECT_BYTES_MAX = 200 * 1024 * 1024;
 

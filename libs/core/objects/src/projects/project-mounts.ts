@@ -76,7 +76,7 @@ export function hostPathOf(volume: Pick<VolumeOptions, 'labels' | 'driverOptions
   return volume?.labels[PROJECT_PATH_LABEL] === undefined ? undefined : volume.driverOptions['device'];
 }
 
-/** On a container that has the volume's host path. */
+/** The label of a container that mounts the host path for which the volume stands. */
 export function hostPinLabelOf(volume: string): string {
   return `com.skep.host-path.${volume}`;
 }
@@ -87,7 +87,10 @@ export function hostVolumeOf({ stack, path, pin }: ProjectMount): object {
   return { Name: pin?.volume, Driver: 'local', DriverOpts: { type: 'none', o: 'rbind', device: pin?.path }, Labels };
 }
 
-/** Docker's clients drop the field, and the service would then start without its files or its pin. */
+/**
+ * Restores each mount's `project` from the stored spec. Docker's clients drop that field, and the service would then
+ * start without its files or its pin.
+ */
 export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   if (!stored.task.container.mounts.some(({ project }) => project)) return spec;
   return mapMounts(spec, (mount) => {

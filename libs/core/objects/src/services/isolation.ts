@@ -8,7 +8,7 @@ export function withIsolation(spec: ServiceSpec, isolation: Isolation | undefine
   return { ...spec, task: { ...spec.task, container: { ...container, ...(isolation && { isolation }) } } };
 }
 
-/** An update without the field keeps it, so only an explicit default removes it. */
+/** The spec with the stored `isolation` if it gives none. Only an explicit default removes the field. */
 export function withRequestedIsolation(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const isolation = spec.task.container.isolation ?? stored?.task.container.isolation;
   if (isolation === undefined) return spec;

@@ -1,5 +1,5 @@
 import type { JobConcurrency, JobSchedule } from '@skep/contracts';
-// The one library of the core: reading cron patterns and time zones is arithmetic, and it is told every time.
+// The core's only third-party library. It is pure: it computes with cron patterns and is always given the time.
 import { Cron } from 'croner';
 
 /** No real schedule needs a longer pattern, and each is read again for every decision. */
@@ -14,7 +14,7 @@ export const DEFAULT_MISSED_RUN_WINDOW_MS = 60 * 60 * 1000;
 /** As Kubernetes keeps them. */
 export const DEFAULT_JOB_HISTORY = { succeeded: 3, failed: 1 } as const;
 
-/** A schedule in which nothing is left open. */
+/** A schedule with all defaults filled in. */
 export interface ResolvedJobSchedule extends JobSchedule {
   readonly concurrency: JobConcurrency;
   readonly missedRunWindowMs: number;
@@ -40,7 +40,7 @@ export interface ScheduleTimes {
   lastUntil(atMs: number): number | undefined;
 }
 
-/** What can't be read says which half of the schedule is at fault, and what is expected. */
+/** A schedule's times, or the field that cannot be parsed and what is expected there. */
 export type ParsedSchedule =
   | { readonly kind: 'times'; readonly times: ScheduleTimes }
   | { readonly kind: 'problem'; readonly field: 'cron' | 'timeZone'; readonly wanted: string };
@@ -84,7 +84,7 @@ export function parseJobSchedule(given: Pick<JobSchedule, 'cron' | 'timeZone'>):
     kind: 'times',
     times: {
       firstAfter: (atMs) => cron.nextRun(new Date(atMs))?.getTime(),
-      // Times are whole seconds, and the library looks for what lies before.
+      // The library searches strictly before the date, so add 1 ms. Scheduled times are whole seconds.
       lastUntil: (atMs) => cron.previousRuns(1, new Date(atMs + 1))[0]?.getTime(),
     },
   };

@@ -57,7 +57,7 @@ export function toSideTask(task: TaskSpec, env: readonly string[]): TaskSpec {
   };
 }
 
-/** Such a job has its stack's label, but belongs to no file and no revision. */
+/** Whether the service is the job of a one-off run. It has its stack's label, but is in no file and no revision. */
 export function isOneOff({ spec }: { readonly spec: ServiceSpec }): boolean {
   return spec.oneOffOf !== undefined;
 }

@@ -16,8 +16,7 @@ import type {
   UpdateOrder,
 } from '@skep/contracts';
 
-// What stands in for a field that was left out. Values a Docker Swarm operator already knows unless a line says why
-// not.
+// The defaults of omitted fields. They are Docker Swarm's, unless a comment says why not.
 
 export const DEFAULT_REPLICAS = 1;
 export const DEFAULT_TOTAL_COMPLETIONS = 1;
@@ -63,11 +62,11 @@ export const DEFAULT_TASK_HISTORY_LIMIT = 5;
 export const DEFAULT_HEARTBEAT_PERIOD_MS = 1_000;
 /** Four missed beats. Swarm: 3 periods of 5 s. With the beat above a node is down in at most 5 s. */
 export const DEFAULT_NODE_DOWN_GRACE_MS = 4_000;
-/** Swarm cuts /24 out of 10.0.0.0/8, which meets the host's own networks too often, and 254 addresses run out. */
+/** Swarm takes /24 subnets from 10.0.0.0/8, which often overlaps the host's networks, and 254 addresses run out. */
 const DEFAULT_ADDRESS_POOLS: readonly string[] = ['10.64.0.0/10'];
 /** 4094 addresses for each network, 1024 networks in the default pool. */
 const DEFAULT_SUBNET_PREFIX_LENGTH = 20;
-/** 4789 would meet a Docker Swarm on the same host. */
+/** 4789 would conflict with a Docker Swarm on the same host. */
 export const DEFAULT_VXLAN_PORT = 7789;
 /** Swarm: 90 days. */
 const DEFAULT_NODE_CERTIFICATE_VALIDITY_MS = 90 * 24 * 60 * 60 * 1000;
@@ -81,7 +80,7 @@ const DEFAULT_IMAGE_MINIMUM_AGE_MS = 10 * 60 * 1000;
 /** There is one cluster object; Swarm gives it this name too. */
 export const DEFAULT_CLUSTER_NAME = 'default';
 
-/** A restart policy in which nothing is left open. */
+/** A restart policy with all defaults filled in. */
 export interface ResolvedRestartPolicy {
   readonly condition: RestartCondition;
   readonly delayMs: number;
@@ -101,7 +100,7 @@ export function resolveRestartPolicy(spec: TaskSpec): ResolvedRestartPolicy {
   };
 }
 
-/** An update or rollback configuration in which nothing is left open. */
+/** An update or rollback configuration with all defaults filled in. */
 export interface ResolvedUpdateConfig {
   /** 0: all slots at once. */
   readonly parallelism: number;
@@ -142,7 +141,7 @@ export function resolveReplicas(mode: ServiceMode): number | undefined {
   return mode.kind === 'replicated' ? (mode.replicas ?? DEFAULT_REPLICAS) : undefined;
 }
 
-/** A replicated job in which nothing is left open. */
+/** A replicated job with all defaults filled in. */
 export interface ResolvedReplicatedJob {
   readonly totalCompletions: number;
   /** At least 1, unless there is nothing to complete. */
@@ -166,14 +165,14 @@ export function resolveEndpointMode(spec: ServiceSpec): EndpointMode {
   return spec.endpoint?.mode ?? DEFAULT_ENDPOINT_MODE;
 }
 
-/** When a node collects images, with nothing left open. */
+/** When a node collects images, with all defaults filled in. */
 export interface ResolvedImageCollection extends ImageCollection {
   readonly highPercent: number;
   readonly lowPercent: number;
   readonly minimumAgeMs: number;
 }
 
-/** What the node says wins over what the cluster says. A low mark that is not below the high one is brought there. */
+/** The node's settings override the cluster's. The low mark is capped at the high one. */
 export function resolveImageCollection(
   cluster: ImageCollection | undefined,
   node: ImageCollection | undefined,
@@ -187,7 +186,7 @@ export function resolveImageCollection(
   };
 }
 
-/** A port in which nothing is left open; a published port of 0 stays 0 until the allocator has given one. */
+/** A port with all defaults filled in. A published port of 0 stays 0 until the allocator has assigned one. */
 export interface ResolvedPort extends PortConfig {
   readonly protocol: PortProtocol;
   readonly publishMode: PublishMode;
@@ -206,7 +205,7 @@ export function resolvePort(port: PortConfig): ResolvedPort {
   };
 }
 
-/** A dependency in which nothing is left open. */
+/** A dependency with all defaults filled in. */
 export interface ResolvedDependency {
   readonly service: string;
   readonly condition: DependencyCondition;
@@ -221,7 +220,7 @@ function resolveDependency({
   return { service, condition, ...(restart && { restart }) };
 }
 
-/** What a service needs of other services, with nothing left open. */
+/** A service's dependencies, with all defaults filled in. */
 export function resolveDependencies(spec: ServiceSpec): readonly ResolvedDependency[] {
   return (spec.dependsOn?.services ?? []).map(resolveDependency);
 }

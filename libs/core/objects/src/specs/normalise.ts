@@ -72,7 +72,7 @@ function normaliseMode({ mode, autoscale }: ServiceSpec): ServiceMode {
         replicas: mode.replicas ?? resolveAutoscale(autoscale)?.minReplicas ?? DEFAULT_REPLICAS,
       };
     case 'replicated-job':
-      // An open number of tasks at once stays open, and so grows with the completions.
+      // An unset `maxConcurrent` is stored as 0, so that it keeps following the number of completions.
       return {
         kind: 'replicated-job',
         totalCompletions: mode.totalCompletions ?? DEFAULT_TOTAL_COMPLETIONS,

@@ -123,12 +123,15 @@ export function isWrittenByReplicas(spec: ServiceSpec, mount: Mount): boolean {
   return isData && isOwn && pinningOf(spec, mount) === 'follows' && !runsOneTask(spec);
 }
 
-/** Whether such a mount pins its volume, unless that has a copy on several nodes already. */
+/** Whether a mount that several replicas write to pins its volume. Callers exempt one with copies on several nodes. */
 export function claimsForReplicas(spec: ServiceSpec, mount: Mount): boolean {
   return spec.annotations.labels[VOLUME_PIN_LABEL] === 'true' && isWrittenByReplicas(spec, mount);
 }
 
-/** The default of a Compose file. It is a label of the service, because a change of its mounts would replace tasks. */
+/**
+ * Pins the volumes that several replicas write to, as a Compose file does by default. It sets a label of the service,
+ * because a change of its mounts would replace tasks.
+ */
 export function withPinForReplicas(spec: ServiceSpec): ServiceSpec {
   const { annotations, task } = spec;
   if (!task.container.mounts.some((mount) => isWrittenByReplicas(spec, mount))) return spec;

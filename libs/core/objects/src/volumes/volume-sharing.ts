@@ -16,7 +16,7 @@ export function sharesVolumes(service: Service): boolean {
   return sharingLabelOf(service.spec) ?? sharingBetween(service, service)?.allowed ?? asksToShare(service.spec);
 }
 
-/** What a spec says about that without the label. The API stores a decision where the answer is another. */
+/** Whether the spec implies `sharesVolumes` without the label. The API stores a decision where the answer differs. */
 export function asksToShare(spec: ServiceSpec): boolean {
   return expectsWriters(spec) || (!runsOneTask(spec) && commonMountsOf(spec).length > 0);
 }

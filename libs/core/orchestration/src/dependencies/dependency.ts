@@ -71,7 +71,7 @@ function undoneReason(
   if (other?.history === undefined || other.history.sinceAtMs <= update.startedAtMs || isSkipped(other))
     return undefined;
   const { task } = other.spec;
-  // A new label or a forced restart since then has not corrected it.
+  // Look at every version since the update began: a new label or a forced restart does not make up for a rollback.
   const isUndone = [{ ...other.history, spec: other.spec }, ...formerVersions(other)].some(
     ({ rolledBackTo, sinceAtMs, spec }) =>
       rolledBackTo !== undefined &&
@@ -114,7 +114,7 @@ function isStarted(task: Task): boolean {
   return (task.status.state === 'starting' || task.status.state === 'running') && !isOrderedToStop(task);
 }
 
-/** Direct and indirect ones. */
+/** The services that the service depends on, directly or indirectly. */
 export function dependenciesOf(view: StoreView, service: Service): readonly Service[] {
   const found = new Map([[service.id, service]]);
   for (const { spec } of found.values()) {

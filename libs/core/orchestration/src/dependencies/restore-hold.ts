@@ -36,7 +36,10 @@ export function findAwaitedRestore(view: StoreView, service: Service): VolumePin
   return pin && endsByItself(service, view.list('service')) ? pin : undefined;
 }
 
-/** Whether it uses one of the volumes or depends on a user. Without any dependency, it may use whichever service. */
+/**
+ * Whether the service mounts one of the volumes, or depends on a service that does. A service that declares no
+ * dependency is assumed to use any other.
+ */
 export function mayReach(view: StoreView, service: Service, pins: readonly VolumePin[]): boolean {
   const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map((use) => use.service.id));
   const dependencies = dependenciesOf(view, service);

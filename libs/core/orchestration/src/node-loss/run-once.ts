@@ -1,4 +1,4 @@
-// What the ways in which work that runs once can fail have in common.
+// Code shared by the failure cases of work that runs once.
 import type { Task } from '@skep/contracts';
 import { isAttachedRun, isOneOffContainer, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -12,7 +12,7 @@ export function canRerun(view: StoreView, { serviceId, spec }: Task): boolean {
   return !isOneOffContainer(spec.container) && !(service !== undefined && isAttachedRun(service));
 }
 
-/** The error stays with the task, and after a rollback "job run" would run the earlier version. */
+/** How to repeat the work. It mentions rollbacks, because the error stays with the task even after one. */
 export function rerunRemedy({ serviceName, spec }: Pick<Task, 'serviceName' | 'spec'>): string {
   const afterRollback = STACK_LABEL in spec.container.labels ? ', which after a rollback runs the earlier version' : '';
   return `To repeat it, run "swarmctl job run ${serviceName}"${afterRollback}`;

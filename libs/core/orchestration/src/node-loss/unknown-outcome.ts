@@ -52,7 +52,10 @@ export function tasksOnDownNodes(view: StoreView): readonly Task[] {
   return view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
 }
 
-/** The service's tasks. Until one is placed, also the lost ones of its name: a rollback may have re-created it. */
+/**
+ * The service's tasks. Until one is placed, also tasks with its service name on down nodes, because a rollback may have
+ * re-created the service.
+ */
 export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readonly Task[] {
   const own = view.tasksOfService(id);
   if (own.some(({ nodeId }) => nodeId !== '')) return own;
@@ -231,7 +234,7 @@ export function describeUnresolvedRun({ view, service }: ServiceContext): string
   return task && `an earlier run may still be running on node ${hostnameIn(view, task.nodeId)}`;
 }
 
-/** A worker fails a task whose start its engine never confirms, although the container may be running. */
+/** Tasks that a worker failed because its engine never confirmed their start. Their containers may be running. */
 function lostAtStart(context: ServiceContext): readonly Task[] {
   if (!context.runsOnce) return [];
   return context.view.tasksOfService(context.service.id).filter((task) => {
@@ -245,7 +248,10 @@ function lostAtStart(context: ServiceContext): readonly Task[] {
   });
 }
 
-/** Never before its node went down, even after a step of the clock. `isUnresolved` would take that for a return. */
+/**
+ * The time to record for giving a task up. It is never before its node went down, even after a step of the clock,
+ * because `isUnresolved` would conclude that the node has returned since.
+ */
 function givenUpAtMs(view: StoreView, { nodeId }: Task, now: number): number {
   return Math.max(now, view.get('node', nodeId)?.status.sinceAtMs ?? 0);
 }
@@ -263,7 +269,7 @@ function wasNeverReleased(task: Task): boolean {
   return task.desiredState === 'ready' || task.holdReason !== undefined;
 }
 
-/** An update that still pulls its image or waits for a dependency has no task yet, and must fail as well. */
+/** Whether an update has yet to replace the lost task, as while it pulls or awaits a dependency. It must fail too. */
 function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
   const { service } = context;
   const isReplica = service.spec.mode.kind === 'replicated' && context.historyAmong([lost]).length > 0;

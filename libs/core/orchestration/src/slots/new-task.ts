@@ -68,7 +68,10 @@ export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): P
   return stranded === undefined ? {} : { standsInFor: stranded.id };
 }
 
-/** Other services start with new volumes, as on Swarm. A move or a restore never stops their tasks. */
+/**
+ * Whether a task takes over its predecessor's anonymous volumes. Other services start with new ones, as on Swarm, and a
+ * move or a restore never stops their tasks.
+ */
 export function keepsAnonymousVolumes(spec: ServiceSpec): boolean {
   return !isJob(spec.mode) && (stackOfSpec(spec) !== undefined || spec.task.container.mounts.some(isLocalVolume));
 }

@@ -51,7 +51,10 @@ export function* replicatedSlots(context: ServiceContext): Steps<Slot[]> {
   return [...filled, ...vacated];
 }
 
-/** Scaling to 0 is how a service is stopped, so a slot keeps the containers whose volumes its next task will take. */
+/**
+ * Whether the slot's next task would take over anonymous volumes from these tasks' containers. They are then kept at 0
+ * replicas, because scaling to 0 is how a service is stopped.
+ */
 function holdsData(context: ServiceContext, tasks: readonly Task[]): boolean {
   const { spec, specVersion } = context.service;
   const history = context.historyAmong(tasks);

@@ -33,7 +33,8 @@ export function failUpdate(
 
 /**
  * Fails the culprits' updates, or else this one. With culprits, this one is rolled back too if it asks for that, but
- * never paused: the pause would outlast their fix, and fail that deploy. A store's failure rolls nothing back.
+ * never paused: the pause would outlast their fix, and fail that deploy. Nothing is rolled back for the failure of a
+ * service that keeps data.
  */
 export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdict: FailedAnswers): ChangeDraft {
   const { culprits, reason, paths } = verdict;
@@ -51,7 +52,7 @@ export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdi
   return failAll(context, failures);
 }
 
-/** Only an upgrade knows whether its former images may run on the data, so it decides about the way back to them. */
+/** Whether this rollback is for the stack's upgrade to decide. Only it knows if the old images may run on the data. */
 function isLeftToUpgrade(view: StoreView, from: ServiceSpec, to: ServiceSpec): boolean {
   const upgrade = view.get('upgrade', stackOfSpec(from) ?? '')?.latest;
   if (upgrade === undefined || upgrade.outcome === 'succeeded') return false;
@@ -60,7 +61,10 @@ function isLeftToUpgrade(view: StoreView, from: ServiceSpec, to: ServiceSpec): b
   );
 }
 
-/** A rollback can hand a backup policy to another failed service, and a change may write each service only once. */
+/**
+ * Fails several updates in one draft. Writes are merged, because a rollback can hand a backup policy to another failed
+ * service, and a change may write each service only once.
+ */
 function failAll(context: ServiceContext, failures: readonly UpdateFailure[]): ChangeDraft {
   const { view, now } = context;
   const written = new Map<string, { readonly after: Service; readonly reason: string }>();

@@ -10,11 +10,11 @@ import { pinsOf } from '../volumes/pinned-volumes.ts';
 export interface Chain {
   readonly front: Service;
   readonly backends: readonly Service[];
-  /** The backends for which `keepsData` holds. */
+  /** The backends that keep data in a pinned volume, such as databases. See `keepsData`. */
   readonly stores: readonly Service[];
 }
 
-/** A routed service is the front of its only chain. */
+/** The chains, each a front with its backends, that the service is part of. A routed service is in its own only. */
 export function chainsOf(view: StoreView, service: Service): readonly Chain[] {
   if (isFront(service)) return [chainOf(view, service)];
   return view
@@ -24,12 +24,15 @@ export function chainsOf(view: StoreView, service: Service): readonly Chain[] {
     .filter(({ backends }) => backends.some(({ id }) => id === service.id));
 }
 
-/** Its new version may have upgraded its data, so another service's answers can pause it, but never roll it back. */
+/**
+ * Whether it is a backend with a pinned volume. Its new version may have upgraded the data, so another service's
+ * answers can pause its update, but never roll it back.
+ */
 export function keepsData(view: StoreView, service: Service): boolean {
   return !isFront(service) && view.tasksOfService(service.id).some((task) => pinsOf(view, task).length > 0);
 }
 
-/** Only services of the front's stack, because a failed update shows the front's paths to whoever deployed it. */
+/** A front and its backends, only from its stack because a failed update shows the front's paths to its deployer. */
 function chainOf(view: StoreView, front: Service): Chain {
   const backends = dependenciesOf(view, front).filter(
     (one) => isSameStack(one, front) && !isFront(one) && !isJob(one.spec.mode) && !isAwaitedToComplete(view, one),

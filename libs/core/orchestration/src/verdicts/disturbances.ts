@@ -19,7 +19,7 @@ export const RECOVERY_MS = 30_000;
 export interface Horizons {
   /** The old version has answered well since then, so an earlier loss or restore explains nothing. */
   readonly survivedMs: number;
-  /** A migration or a neighbour's new spec since then counts all the same, as only the new version may need it. */
+  /** A migration or a neighbour's new spec since this time still explains errors: only the new version may need it. */
   readonly recentMs: number;
 }
 

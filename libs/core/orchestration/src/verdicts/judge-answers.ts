@@ -42,9 +42,9 @@ const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
 export const ANSWERS_HOLD_MS_MAX = 60_000;
-/** One page with its images is a burst, and no rate. */
+/** The shortest span over which a rate is measured. One page with its images is only a burst. */
 const BASELINE_MS_MIN = 10_000;
-/** A silence in which more answers were due is no chance. */
+/** A silence in which more answers than this were expected is not put down to chance. */
 const MISSED_ANSWERS_MAX = 3;
 
 const PASSING: AnswerVerdict = { kind: 'passing' };

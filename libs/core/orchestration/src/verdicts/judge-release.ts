@@ -25,7 +25,7 @@ export function toReleasedService(service: Service): ReleasedService {
   return { serviceId, name: spec.annotations.name, version, specVersion, ...(replicas !== undefined && { replicas }) };
 }
 
-/** Whether somebody has changed, scaled or removed the service since. The rollback of a failed update is nobody's. */
+/** Whether somebody has changed, scaled or removed the service since. A failed update's own rollback does not count. */
 export function isChangedByOthers(view: StoreView, released: ReleasedService): boolean {
   const service = view.get('service', released.serviceId);
   if (service === undefined) return true;
@@ -37,7 +37,7 @@ export function isChangedByOthers(view: StoreView, released: ReleasedService): b
   return !isRollback || updateStatus?.failureReason === undefined;
 }
 
-/** A release fails with its first service, and succeeds when all have at the same time. `present` is its stack now. */
+/** A release fails when any service does, and succeeds when all succeed at once. `present` is its stack now. */
 export function judgeRelease(
   view: StoreView,
   { services, appliedAtMs }: Release,

@@ -12,7 +12,10 @@ import { commonestPathsOf } from './failure-shares.ts';
 import type { ReleaseVerdict } from './judge-release.ts';
 import { type AnswerSource, REPORT_MS, samplesOf } from './observed-answers.ts';
 
-/** The long window suits a quiet site. In the short one, a busy site's earlier good answers outweigh nothing. */
+/**
+ * The spans in which errors are counted. The long one suits a quiet site. The short one keeps a busy site's earlier
+ * good answers from outweighing its errors.
+ */
 const WINDOWS_MS = [15_000, 5_000];
 /** This many good answers in a row end the errors. */
 const RECOVERY_COUNT = 5;
@@ -43,7 +46,7 @@ export function hasAnswered({ status }: ProbeResult): boolean {
   return status > 0 && status < 500;
 }
 
-/** The verdict if the present errors last. Visitors choose their paths, so theirs start no rollback. */
+/** The verdict if the present errors last. Visitors' errors start no rollback, because visitors choose their paths. */
 export function findRouteErrors(
   view: StoreView,
   source: AnswerSource,

@@ -216,7 +216,7 @@ function lastProgressMs(trial: Trial, census: Census, wait: ServiceWait | undefi
   if (isWorking || wait?.cause === 'volume-operation') return trial.nowMs;
   // That wait has its own deadline, and a better explanation than a timeout.
   if (wait?.cause === 'node-down' && silentTasks(census.rules.context).length > 0) return trial.nowMs;
-  // What it waited for counts also just after that has ended, when its own tasks have not moved yet.
+  // Until the service's own tasks start, its dependencies' progress counts as its own, even once they are met.
   const isUnstarted = census.unsettled.every(
     ({ current }) => !current || compareTaskStates(current.status.state, 'starting') < 0,
   );

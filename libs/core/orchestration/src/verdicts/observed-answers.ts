@@ -151,7 +151,10 @@ function failuresOf(view: StoreView, source: AnswerSource, { id }: Service): rea
   return [...versions].flatMap((version) => source.failedPathsOf(id, version));
 }
 
-/** An application that changes with a store is the likelier cause. Its verdict can still blame the store. */
+/**
+ * Whether the service keeps data, and an application in its chain is being updated too. The application is the likelier
+ * cause, and its verdict can still blame this service.
+ */
 function leavesVerdictToOthers({ id }: Service, { front, backends, stores }: Chain): boolean {
   const isSuspect = ({ updateStatus: status }: Service): boolean =>
     isUpdating(status) || (status?.state === 'paused' && status.failedPaths !== undefined);
@@ -176,7 +179,7 @@ function findCulprits(
   return earlier.some(isStore) && applications.every(failedBefore) ? earlier.filter(isStore) : applications;
 }
 
-/** A smaller share of the tasks cannot cause enough errors by itself, so the old ones would be failing too. */
+/** Whether the new tasks' share is large enough to exceed the error ratio. If not, old tasks must be failing too. */
 function hasEnoughNewTasks(view: StoreView, service: Service): boolean {
   const { newTasks, oldTasks } = runningTasksOf(view, service);
   // The errors may also be those of the canary that this version is meant to fix.
@@ -186,7 +189,7 @@ function hasEnoughNewTasks(view: StoreView, service: Service): boolean {
   return newTasks.length > ratio * (newTasks.length + oldTasks.length);
 }
 
-/** Assumes that a path which was broken earlier has been requested at an even rate. */
+/** The part of a path's failures since `sinceMs`, assuming that the path was requested at an even rate. */
 function partSince(failure: FailedPath, sinceMs: number): FailedPath {
   const { count, failingSinceMs, lastAtMs } = failure;
   if (failingSinceMs >= sinceMs) return failure;

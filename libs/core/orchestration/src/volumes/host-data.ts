@@ -16,14 +16,14 @@ import { isUp } from '../task-condition.ts';
 const RECORDS_MAX = 200;
 const RUN_STATES: readonly TaskState[] = ['starting', 'running', 'complete', 'failed'];
 
-/** What a new task must know. `history` has its slot's tasks, newest first. */
+/** The `hostData` of a new task: where its bind mounts last had data. `history` has its slot's tasks, newest first. */
 export function hostDataOf(view: StoreView, spec: ServiceSpec, history: readonly Task[]): Pick<Task, 'hostData'> {
   const last = guardedPathsOf(spec).length === 0 ? undefined : (fromHistory(view, history) ?? fromRecords(view, spec));
   const hostData = last && hostDataFor(spec, last);
   return hostData ? { hostData } : {};
 }
 
-/** Keeps the record with the node of the last task. It outlasts a job's run, a scale to 0 and a removal. */
+/** Records a service's host data on the node of its last task, where it outlasts a run, a scale to 0 and a removal. */
 export function computeHostDataRecords(view: StoreView, serviceId: string): readonly Change[] {
   const spec = view.get('service', serviceId)?.spec;
   const tasks = view
@@ -47,7 +47,7 @@ function mayHaveRun({ status }: Task): boolean {
   return status.runningSinceMs !== undefined || (status.container !== undefined && RUN_STATES.includes(status.state));
 }
 
-/** Until its worker has looked, all of a task's paths count. */
+/** The host paths in which a task has data. Until its worker has inspected them, all its unpinned bind mounts count. */
 function useOf(view: StoreView, { spec, nodeId, status: { observations }, hostData }: Task): HostData {
   return {
     nodeId,
@@ -57,7 +57,10 @@ function useOf(view: StoreView, { spec, nodeId, status: { observations }, hostDa
   };
 }
 
-/** Tasks that never ran pass on what they were told, because history is pruned and a removed node has no records. */
+/**
+ * The host data of the slot's last task that may have run. Without one, it is the `hostData` that later tasks were
+ * created with, because history is pruned and a removed node has no records.
+ */
 function fromHistory(view: StoreView, history: readonly Task[]): HostData | undefined {
   const last = history.find(mayHaveRun);
   const told = history.find(({ hostData }) => hostData)?.hostData;

@@ -16,7 +16,7 @@ import { isAwaitedToComplete } from '../dependencies/migrations.ts';
 /** A replica that has ended this often, over this time, is broken. One or two exits may be a slow dependency. */
 const EXITS_MAX = 3;
 const EXITS_PERIOD_MS = 30_000;
-/** For a replica that is not on its way. One that is, such as a database in recovery, has its health check's time. */
+/** When a replica that is not starting counts as broken. One that is, like a recovering database, has START_MS_MAX. */
 const IDLE_MS_MAX = 2 * 60_000;
 const START_MS_MAX = 30 * 60_000;
 const MONITOR_MS_MAX = 60_000;
@@ -52,7 +52,7 @@ export function membersOf(view: StoreView, volumes: readonly string[]): readonly
   });
 }
 
-/** A slot that has run and does not serve now, in a service of which these serving members are only a part. */
+/** The name of a slot outside `members` that has run but does not serve now, in a service with a serving member. */
 export function findAbsentPeer(view: StoreView, members: readonly Member[]): string | undefined {
   const serving = members.filter(({ wasServing }) => wasServing);
   for (const serviceId of new Set(serving.map((member) => member.serviceId))) {
@@ -129,7 +129,7 @@ function isExit({ status }: Task): boolean {
   return status.state === 'failed' || status.state === 'rejected' || status.state === 'complete';
 }
 
-/** Its volumes and host paths are on several nodes, or a volume has vanished. */
+/** Whether the task cannot get all its data: its volumes and host paths are on several nodes, or one has vanished. */
 function lacksVolume(view: StoreView, task: Task): boolean {
   const pins = pinsOf(view, task).filter(({ nodeId, hostname }) => nodeId !== '' && hostname !== undefined);
   const holders = [pins, bindingHostDataOf(view, task) ?? []].flat();

@@ -39,7 +39,7 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
     ...pinWrittenFiles(view, service),
     ...optedOut(view, service),
   ];
-  // Two writes of one pin would conflict. The first has this decision made again.
+  // Two writes of one pin would conflict, so host names wait for the next run, which these changes trigger.
   return changes.length > 0 ? changes : computeHostnameRecords(view, serviceId);
 }
 

@@ -45,7 +45,10 @@ export function findFirstServer(
   );
 }
 
-/** By ID, whether each goes first. A service that is removed, or has dropped the mount, may still have tasks. */
+/**
+ * The IDs of the services that must not write to the volume beside this one, each with whether it goes first. That
+ * includes services that were removed or have dropped the mount, because they may still have tasks.
+ */
 function excludedServices(view: StoreView, service: Service, volume: string): ReadonlyMap<string, boolean> {
   const own = new Map(service.sharing?.items.map((one) => [one.serviceId, one]));
   const others = servicesMounting(view, volume).filter((use) => use.service.sharing !== undefined);

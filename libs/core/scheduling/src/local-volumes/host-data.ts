@@ -17,7 +17,7 @@ export function hostDataFor(spec: ServiceSpec, use: HostData): HostData | undefi
   return paths.length === 0 ? undefined : { ...use, paths };
 }
 
-/** Since the task was created, its service may have opted out, or its worker may have looked at the paths. */
+/** The task's `hostData`, brought up to date: its service may have opted out, or its worker inspected the paths. */
 export function currentHostDataOf(view: StoreView, task: Task): HostData | undefined {
   const { nodeId } = task;
   const paths = task.status.observations?.dataPaths;

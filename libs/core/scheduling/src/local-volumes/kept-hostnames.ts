@@ -52,7 +52,7 @@ function pinnedVolumesOf(view: StoreView, task: Task): readonly string[] {
     .map(({ name }) => name);
 }
 
-/** On the host's network, a container has its node's name. */
+/** Whether the engine would choose the host name. On the host's network, a container has its node's name instead. */
 function isNamedByDefault({ spec }: Task): boolean {
   return spec.container.hostname === '' && predefinedNetworkOf(spec) !== 'host';
 }
