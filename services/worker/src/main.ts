@@ -8,7 +8,7 @@ import { toReservedRanges } from '@skep/objects';
 import { NodeNames } from './network/dns/node-names.ts';
 import { parseSettings, WORKER_HELP, type WorkerSettings } from './settings.ts';
 
-/** Names come first: containers have nobody else to ask, and to load the rest takes several times as long. */
+/** Starts the DNS server first: containers have no other, and loading the rest takes several times as long. */
 async function run(settings: WorkerSettings): Promise<void> {
   const logger = new PinoLogger({ level: settings.logLevel, fields: { process: 'worker' } });
   const clock = new SystemClock();
@@ -17,7 +17,7 @@ async function run(settings: WorkerSettings): Promise<void> {
   const ranges = toReservedRanges((await state.loadSettings())?.reservedRange);
   const names = new NodeNames({ host, clock, logger }, state.workerPath, ranges);
   await names.resume();
-  // Loading holds the process up, so it happens in two parts. What was asked meanwhile is answered before each.
+  // Loading blocks the event loop, so it happens in two parts. Waiting DNS queries are answered before each.
   await nextTurn();
   await import('@skep/adapter-grpc');
   await nextTurn();

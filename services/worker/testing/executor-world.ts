@@ -83,7 +83,7 @@ class FakeTaskFiles {
   sweep(): void {}
 }
 
-/** An executor over an engine in memory. A second life shares engine, files and time with the first. */
+/** An executor over an in-memory engine. After a restart, it keeps the engine, the files and the clock. */
 export class World {
   readonly engine = new FakeEngine();
   readonly clock = new VirtualClock();
@@ -102,7 +102,7 @@ export class World {
   /** What is on disk. */
   saved: readonly Task[] = [];
   savedOutage: KeptOutage | undefined;
-  /** How often the managers were to hear of the engine at once. */
+  /** How often the executor has called `onEngineReach`. */
   engineReaches = 0;
   runHealthCheck = async (): Promise<boolean> => false;
   probeOutput = '';

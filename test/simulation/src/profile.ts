@@ -60,7 +60,7 @@ export interface Profile {
   readonly registerCount: number;
   /** Mean time between two calls of one client. */
   readonly thinkMs: number;
-  /** That a call reads. */
+  /** The chance that a call is a read. */
   readonly readChance: number;
   /** How long faults go on. */
   readonly chaosMs: number;
@@ -82,7 +82,7 @@ export interface Profile {
   readonly firstFeatureLevel: number;
 }
 
-/** Draws which faults there are at all, so that some runs are calm in most respects and find what others drown. */
+/** Draws a run's profile. Only some kinds of fault are enabled, so that calm runs find bugs that others would mask. */
 export function drawProfile(random: SeededRandom): Profile {
   const managerCount = random.pick([1, 3, 3, 3, 3, 5]);
   const share = random.pick([0.15, 0.3, 0.6]);

@@ -47,12 +47,12 @@ export class ImageFetcher {
     return localId === imageId || this.substitutes.get(name)?.localId === localId;
   }
 
-  /** This is what a copy or a pull gave for the name. */
+  /** Records the local image that a copy or a pull gave for the name, if its ID differs from the cluster's. */
   noteObtained({ name, imageId }: PoolImage, localId: string): void {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
-  /** For the other things that the managers copy to a node. */
+  /** Makes a call to the managers' ImageCopies service, which also copies things other than images to a node. */
   async call(ask: (client: RpcClient<ImageCopiesMethods>) => Promise<unknown>): Promise<void> {
     if (this.managerAddress === undefined) throw new Error('no manager answers');
     const connection = this.dependencies.connect(this.managerAddress);

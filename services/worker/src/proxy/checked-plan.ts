@@ -105,7 +105,7 @@ export function checkPlan(plan: ProxyPlan, credentials: ProxyCredentials): Check
     } catch (error) {
       if (!(error instanceof InvalidRoute)) throw error;
       problems.push(`Route ${name} answers 503: ${error.message}.`);
-      // Without it, its requests would go to a shorter path's route, which may be open to everyone.
+      // Keep the route, closed. Otherwise its requests would go to a shorter path's route, which may be open to all.
       routes.set(name, closedRoute(planned));
     }
   }

@@ -11,7 +11,7 @@ const PROBE_SOCKET = 'probe.sock';
 /** Longer than a route's default timeout, so that the 504 for a task that hangs is still seen. */
 const REQUEST_TIMEOUT_MS = 70_000;
 
-/** It neither logs nor counts. */
+/** The frontend that takes probes. It neither logs nor counts them. */
 export function renderProbeFrontend(routes: readonly CheckedRoute[]): string {
   return section('frontend probe', [
     `bind unix@${PROBE_SOCKET} mode 600`,

@@ -383,7 +383,7 @@ export class TaskExecutor implements Runnable {
     return atMs > 0 && (atMs < this.parts.bootedAtMs() || this.outage.at(atMs) !== undefined);
   }
 
-  /** No event ends an outage if the engine came back before this process began. */
+  /** Ends an outage that the previous process saved. No event does so if the engine came back before this one began. */
   private noteEngineAnswer(): void {
     if (!this.outage.isInherited) return;
     this.outage.end(this.parts.clock.wallTimeMs());

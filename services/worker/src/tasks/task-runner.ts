@@ -283,7 +283,7 @@ export class TaskRunner {
     return 0;
   }
 
-  /** What is held back here is told in a later round. */
+  /** Adds new kills for lack of memory to the status, at a limited rate. Those held back follow in a later round. */
   private maybeTellKills(): void {
     if (this.untoldKills === 0) return;
     const told = this.current.memoryKills?.count ?? 0;

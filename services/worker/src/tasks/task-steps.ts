@@ -160,7 +160,7 @@ function networkingIn(own: PredefinedNetwork): TaskNetworking {
   return { networks: own === 'none' ? [] : [{ name: own, address: '' }], resolvConf: '' };
 }
 
-/** The network agent must not program other tasks' namespaces: on the host network, that is the node's own. */
+/** Whether the network agent manages the task. It must not program others: on the host network, that is the node. */
 function isOnOurNetworks({ spec }: Task): boolean {
   return predefinedNetworkOf(spec) === undefined;
 }

@@ -4,14 +4,14 @@ import type { CommitEvent, StoreView } from '@skep/store';
 import type { Findings } from '@skep/testing/simulation';
 
 /**
- * No task is let go before what its service depends on has been so. That is asked of the whole past: a service whose
- * dependency was fine once, and is not now, may restart its tasks.
+ * Checks that no task is allowed to start before its service's dependencies have been met. Any time in the past counts:
+ * a service whose dependency was met once, and is not now, may restart its tasks.
  */
 export class DependencyChecker {
   private readonly findings: Findings;
   private readonly view: () => StoreView;
   private readonly mark: (what: string, detail: string) => void;
-  /** Names of services of which this has been true at some time. */
+  /** By condition, the names of the services that have met it at some time. */
   private readonly met: Readonly<Record<DependencyCondition, Set<string>>> = {
     started: new Set(),
     healthy: new Set(),

@@ -68,7 +68,7 @@ export class OperationChecker {
     const hasSucceeded = state === 'succeeded';
     this.truth.mark(`${noun}-${state}`, `${name} ${error}`);
     if (hasSucceeded && (kind === 'restore' || 'returns' in operation.parameters)) {
-      // Of what a move back replaces, no row is known.
+      // The rows of the data that a move back replaces are unknown.
       const hadRows = kind === 'restore' && !this.volumes.hasVanished(name);
       this.replaced.set(name, { volumes, rows: (hadRows && this.rowsBefore.get(`${id} ${name}`)) || '' });
     }

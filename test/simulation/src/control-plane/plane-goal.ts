@@ -14,7 +14,7 @@ export interface TaskContainer {
   readonly isRunning: boolean;
 }
 
-/** What is there in truth: each node's containers. */
+/** The containers that really exist, by node. */
 export type Containers = ReadonlyMap<string, readonly TaskContainer[]>;
 
 /**
@@ -78,18 +78,18 @@ function findStray(view: StoreView, containers: Containers): string | undefined 
 
 const isWaiting = ({ status }: Task): boolean => status.state !== 'running';
 
-/** Whether what the service depends on has a reason not to be there, so that nothing of it is let go. */
+/** Whether the service is held for a dependency that really is unmet, so that none of its tasks may start. */
 function isHeldBack({ spec, jobStatus, updateStatus }: Service, live: readonly Task[], view: StoreView): boolean {
   const reasons = [...live.map((task) => task.holdReason), jobStatus?.runs.at(-1)?.message, updateStatus?.message];
   if (!reasons.some((reason) => reason?.startsWith('dependency: '))) return false;
   return (spec.dependsOn?.services ?? []).some(({ service: name }) => {
     const other = view.byName('service', name);
-    // What an update is under way of does not count, and one may wait for room as long as there is none.
+    // A dependency that is being updated is not met, and its update may wait for room indefinitely.
     const state = other?.updateStatus?.state;
     if (other === undefined || state === 'updating' || state === 'rollback-started') return true;
     if (isJob(other.spec.mode)) {
       const run = other.jobStatus?.runs.findLast(({ endedAtMs }) => endedAtMs !== undefined);
-      // One that no node qualifies for succeeds without ever having been started.
+      // A job that no node qualifies for succeeds without ever having been started.
       return run?.state !== 'succeeded' || run.desiredTasks === 0 || run.specVersion !== other.specVersion;
     }
     return !view.tasksOfService(other.id).some((task) => task.status.state === 'running');
@@ -101,7 +101,7 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
     const node = view.get('node', task.nodeId);
     const hasContainer = containers.get(task.nodeId)?.some((one) => one.taskId === task.id && one.isRunning) === true;
     const isRunning = task.status.state === 'running' && hasContainer;
-    // Also where the node has changed since it was placed there.
+    // The node must still suit the task, even if it has changed since the task was placed.
     return isRunning && node !== undefined && obstacleTo(task, node, view) === undefined;
   };
   if (isJob(service.spec.mode)) {

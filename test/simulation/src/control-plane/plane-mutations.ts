@@ -7,12 +7,12 @@ import { SimEngine } from '@skep/testing/simulation';
 import { TaskExecutor, TaskRunner } from '@skep/worker/agent';
 import { type Mutation, replaceMethod } from '../mutation-tools.ts';
 
-/** What bugs are put into of a task's loop. */
+/** The private members of a task's runner that mutations replace. */
 interface Runner {
   perform(step: string, container: unknown, signals: unknown): Promise<unknown>;
 }
 
-/** The same of a node's. */
+/** The private members of a node's executor that mutations replace. */
 interface Executor {
   hasSwept: boolean;
   sweep(signal: AbortSignal): Promise<void>;

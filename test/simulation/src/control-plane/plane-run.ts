@@ -67,10 +67,10 @@ const AIM_AT_STACK: Readonly<Record<string, { readonly chance: number; readonly 
   reverting: { chance: 0.4, untilMs: 4_000 },
   withdrawing: { chance: 0.4, untilMs: 2_000 },
 };
-/** Of the faults that are aimed at those phases. */
+/** The share of the faults aimed at a stack's phases that kill the leader. */
 const LEADER_SHARE_OF_STACKS = 0.6;
 const STACK_FAULTS = ['cut-off', 'crash', 'worker-restart', 'engine-restart', 'node-removed'] as const;
-/** Otherwise few runs would get through a series of operations. */
+/** Scales down aimed faults in the scenario `restores`, or few runs would get through a series of operations. */
 const AIM_SHARE_OF_RESTORES = 0.1;
 /** The longer one outlasts an operation's patience with a node. */
 const AIMED_CUT_MS = [10_000, 150_000];
@@ -439,7 +439,7 @@ class PlaneRun {
     this.lookAfterServices();
     this.machines.calm();
     for (const { nodeId } of this.machines.all) this.changeAvailability(nodeId, 'active');
-    // With nothing else in the way: whatever its tasks are to do by themselves then, they can.
+    // A last partition without other faults, so that nothing keeps the node's tasks from reacting as they should.
     if (this.random.chance(0.5)) this.random.pick(this.machines.all).partition(LAST_CUT_MS);
   }
 

@@ -44,7 +44,7 @@ export function textIn(truth: PlaneTruth, nodeId: string, name: string): string 
   return machineIn(truth, nodeId)?.engineApi.disk.volumes.get(name);
 }
 
-/** Of all services. */
+/** The images of all services. */
 export function imagesIn({ view }: PlaneTruth): readonly string[] {
   return view()
     .list('service')

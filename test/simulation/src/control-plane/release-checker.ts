@@ -139,7 +139,10 @@ export class ReleaseChecker {
     this.releases.set(id, { begunAtMs: nowMs, specs, before, isPartial, isDisturbed: false, unmetAtMs: nowMs });
   }
 
-  /** What a failed deploy found. Only the services that it changed and that were not healthy go back to `target`. */
+  /**
+   * The specs expected after a failed deploy's rollback: those that it found, except that the services that it changed
+   * and that were not healthy go back to `target`.
+   */
   private undone(id: string, present: readonly ServiceSpec[], target: readonly ServiceSpec[]): readonly ServiceSpec[] {
     const { before = [], specs = [] } = this.releases.get(id) ?? {};
     const healthy = this.truth.view().get('revision', id)?.healthyBefore?.names ?? [];
@@ -177,7 +180,7 @@ export class ReleaseChecker {
     const containers = containersIn(this.truth);
     for (const spec of specs) {
       const { name } = spec.annotations;
-      // The services that wait for it stand for it.
+      // A migration is checked through the services that wait for it.
       if (isMigration(imageOf(spec))) continue;
       const tasks = view.tasksOfService(view.byName('service', name)?.id ?? '');
       const serving = tasks.filter(({ id, status, spec: { container } }) => {

@@ -68,7 +68,7 @@ export class SimLog {
     return outcome;
   }
 
-  /** What an operator does, who is not simulated: refused where it comes too late. */
+  /** Commits an operator's actions directly, without a leader. They are refused if they are out of date. */
   write(...actions: readonly StoreAction[]): ApplyOutcome {
     return this.commit(this.encode({ preconditions: [], actions }));
   }
@@ -99,7 +99,7 @@ export class TermStore implements ReplicatedStore {
     return proposal.settle.promise;
   }
 
-  /** The leader has fallen: so many of its proposals are committed all the same, and nobody is told. */
+  /** The leader has failed. This share of its pending proposals is still committed, and no caller is told. */
   fall(committedShare: number): void {
     const texts = this.underWay.map(({ text }) => text);
     this.underWay = [];

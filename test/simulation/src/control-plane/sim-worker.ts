@@ -14,7 +14,7 @@ import { SimTunnel } from './sim-tunnel.ts';
 const MANAGERS = ['10.0.0.1:2377'];
 /** Clocks of the cluster may differ in rate by one part in a hundred. */
 const CLOCK_DRIFT_MAX = 0.004;
-/** What a worker has to end in when it is told to; then it is killed. */
+/** How long a worker may take to exit when it is told to, before it is killed. */
 export const STOP_MS = 1_000;
 const WRITE_MS_MAX = 20;
 
@@ -35,9 +35,8 @@ export interface SimWorkerDependencies {
 }
 
 /**
- * A machine with a container engine and the worker's own program: what it runs is what `skep-worker` runs, but for the
- * kernel's network, certificates, logs and images that are to be removed. Engine, files and containers outlive its
- * processes.
+ * A machine with a container engine and the worker's real code. It runs what `skep-worker` runs, except the kernel's
+ * network, certificates, logs and image collection. The engine, files and containers outlive its processes.
  */
 export class SimWorker {
   readonly nodeId: string;

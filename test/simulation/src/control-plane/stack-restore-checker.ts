@@ -77,7 +77,7 @@ export class StackRestoreChecker {
     this.checkResumed(restore);
   }
 
-  /** The next leader gets its own time. The marks show which phases have met such a change. */
+  /** Restarts the timers for the next leader, and marks the phases in which a leader was lost. */
   leaderLost(): void {
     this.stoppedAtMs.clear();
     for (const { id, operation } of this.truth.view().list('pin')) {
@@ -132,7 +132,7 @@ export class StackRestoreChecker {
     if (state === 'succeeded') this.replaced = restore.former;
   }
 
-  /** A node that is or was away may not have heard that its tasks are to stop. */
+  /** Checks that running images match the data in place, except on nodes that were away and may have missed a stop. */
   private checkCode(restore: Restore): void {
     const { view, nowMs } = this.truth;
     const phase =
@@ -159,7 +159,7 @@ export class StackRestoreChecker {
     }
   }
 
-  /** A task that waits, for a dependency or for its next try, is enough. */
+  /** Checks that no service stays stopped after the restore. A task that awaits a dependency or a retry is enough. */
   private checkResumed({ hasEnded }: Restore): void {
     const view = this.truth.view();
     const nowMs = this.truth.nowMs();

@@ -25,7 +25,7 @@ const COMMANDS = {
     ...(['restoreStack', 'restoreStack', 'restoreStack', 'undoStackRestore', 'undoStackRestore', 'cancel'] as const),
   ],
 } as const;
-/** That an application's user does not wait for the operation or deploy in progress. */
+/** The chance that an application's user does not wait for the operation or deploy in progress. */
 const IMPATIENCE_CHANCE = 0.05;
 const DEPLOYS_AT_ONCE_MAX = 3;
 /** Half of the default, so that a deploy and its rollback can time out within a run. */
@@ -40,7 +40,7 @@ interface ReleaseOptions {
   readonly takesBackup?: boolean;
 }
 
-/** A command has ended as its user was told that it may. */
+/** An expected way for a command to fail, which is no finding. */
 class GivenUp extends Error {}
 
 export interface StackUsersDependencies extends PlaneTruth {

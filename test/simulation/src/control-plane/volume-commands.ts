@@ -33,7 +33,7 @@ export class VolumeCommands {
     return api.VolumeOperations.moveVolume({ name, node: random.pick(machines()).nodeId }, READ);
   }
 
-  /** A restore of one volume on another node warns that the second must follow. */
+  /** Moves the second volume to the first one's node, as the warning after a restore on another node asks. */
   async reunite({ volume, spool = volume }: StackFile): Promise<void> {
     const [node, other] = [volume, spool].map((name) => this.parts.view().get('pin', name)?.nodeId);
     if (node && other && node !== other) await this.parts.api.VolumeOperations.moveVolume({ name: spool, node }, READ);

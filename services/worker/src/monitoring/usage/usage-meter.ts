@@ -7,7 +7,7 @@ import type { MachineMeter } from './machine-meter.ts';
 const MEASURES_AT_A_TIME = 4;
 /** Tasks in one report; the contract's bound. */
 export const USAGE_REPORT_MAX = 1_000;
-/** Nothing to measure until the managers say otherwise. */
+/** The sleep while there is nothing to measure. An order from the managers ends it early. */
 const IDLE_MS = 10 * 60_000;
 /** The second sample comes this soon after the leader shortens the period, since a user then waits for rates. */
 const FIRST_PERIOD_MS = 1_000;

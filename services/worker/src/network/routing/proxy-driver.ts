@@ -145,7 +145,7 @@ export class ProxyDriver {
     return true;
   }
 
-  /** A proxy that cannot be asked delays no task. */
+  /** The tasks that still have requests in flight. Empty if the proxy cannot be asked, so that it delays no stop. */
   private async findDraining(): Promise<readonly string[]> {
     try {
       return [...(await this.parts.proxy.drainingBackends())].sort().slice(0, DRAINING_TASKS_MAX);

@@ -14,7 +14,7 @@ import { ANSWERS_TABLE, FAILURES_RING, POOLS_TABLE } from '../render/render-coun
 /** HAProxy reads the clock once for a batch of events, so an entry can be a little newer than it says. */
 const CLOCK_LAG_MS = 200;
 
-/** Whose answers they are. The task's ID is empty for those that involve none. */
+/** The route and task that answers are counted for. The task's ID is empty for answers that involve no task. */
 export interface Source {
   readonly route: CheckedRoute;
   readonly taskId: string;
@@ -39,7 +39,7 @@ export class AnswerReader {
   private readonly unansweredCounts = new Map<string, number>();
   private readAtMs = 0;
   private lastLine = '';
-  /** A failure is counted when its response begins, and written to the ring when that ends. */
+  /** Whether the ring may get more lines: a failure is counted when its response begins, but logged when it ends. */
   private awaitsLines = false;
 
   constructor(sink: AnswerSink, clock: Pick<Clock, 'wallTimeMs'>) {

@@ -87,7 +87,7 @@ export class RouteMetrics {
     }
   }
 
-  /** A pool counts a probe like any request. */
+  /** Excludes a probe from the route's counts, because its pool counts it like any request. */
   leaveOut(route: CheckedRoute, status: number): void {
     const probes = this.totals.get(keyOf(route))?.probes;
     if (probes !== undefined && status > 0) raise(probes, `${Math.floor(status / 100)}xx`, 1);
@@ -100,8 +100,8 @@ export class RouteMetrics {
 }
 
 /**
- * By pool. Both the pool and its twin count a repeated request, so it is subtracted once. That happens at the start of
- * its response, and the count is too low until the end.
+ * Sums a column by pool. Both the pool and its twin count a repeated request, so it is subtracted once. That happens at
+ * the start of its response, and the count is too low until the end.
  */
 function countRequests(rows: readonly Record<Column, string>[], column: Column): Map<string, number> {
   const counts = new Map<string, number>();

@@ -33,7 +33,7 @@ export class HaproxyDriver implements NodeProxy {
   private plan: ProxyPlan | undefined;
   private routes: readonly CheckedRoute[] = [];
   private credentials: ProxyCredentials | undefined;
-  /** Since when each of the plan's closed backends has been that. */
+  /** By backend ID, when each of the plan's closed backends was closed. */
   private closedAtMs: ReadonlyMap<string, number> = new Map();
   private isPending = false;
   private failures = 0;
@@ -123,7 +123,7 @@ export class HaproxyDriver implements NodeProxy {
     this.routes = checked.routes;
     this.metrics.follow(checked.routes);
     const problems = await this.instance.serve(checked);
-    // After serving, so that a full disk does not stop it.
+    // Saved last, so that a full disk does not keep the plan from being served.
     await this.files.saveCredentials(credentials);
     return [...checked.problems, ...problems];
   }

@@ -244,13 +244,13 @@ export class HaproxyInstance {
     });
   }
 
-  /** HAProxy's own command for this gives clients no answer from version 3 on. A reset connection gives them 502. */
+  /** Resets connections to these backends, so clients get 502. From version 3, HAProxy's command gives no answer. */
   private async endRequestsTo(endpoints: readonly string[]): Promise<void> {
     const { host, logger, signal } = this.options;
     const added = endpoints.filter((endpoint) => !this.endedEndpoints.has(endpoint));
     this.endedEndpoints = new Set(endpoints);
     if (added.length === 0) return;
-    // The requests then end at their timeout.
+    // If this fails, the requests end at their timeout.
     await host.resetConnections(process.pid, added, signal).catch((error: unknown) => {
       logger.warn('proxy.reset-failed', { error: messageOf(error) });
     });

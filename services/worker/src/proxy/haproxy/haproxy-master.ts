@@ -95,7 +95,7 @@ export class HaproxyMaster {
     return await ask(this.pathOf(MASTER_SOCKET), `@!${pid} ${line}`);
   }
 
-  /** HAProxy notes every change of a server. */
+  /** Empties HAProxy's message file once it is too large. It grows with every change of a server. */
   async trimMessages(): Promise<void> {
     const file = this.pathOf(MESSAGES_FILE);
     if ((await stat(file)).size > MESSAGES_BYTES_MAX) await truncate(file);
@@ -107,8 +107,8 @@ export class HaproxyMaster {
       return now?.reloadCount === before?.reloadCount ? undefined : now;
     }, isAlive);
     if (current === undefined || current === before?.current) throw await this.failure();
-    // The master lists a process before it has confined itself, which can fail, and from version 3.1 while it loads.
-    // Each question that it passes on by then can block one of its ten connections for good, so it is asked second.
+    // The master lists a process before it has confined itself, which can fail, and from version 3.1 while it loads. A
+    // command that it forwards that early can block one of its ten connections for good, so ask the admin socket first.
     for (const askInfo of [() => ask(this.pathOf(ADMIN_SOCKET), 'show info'), () => this.ask(current, 'show info')]) {
       await this.poll(
         async () => (await askInfo().catch(() => '')).includes(`Pid: ${current}\n`) || undefined,

@@ -56,7 +56,7 @@ function countsIn(answer: string, entry: RegExp): [string, number][] {
 export interface FailureLine {
   readonly pool: string;
   readonly slot: string;
-  /** If so, the path is the one that the task got. */
+  /** Whether this was a second attempt. If so, `path` is the rewritten one that the task got. */
   readonly isRepeat: boolean;
   readonly status: number;
   /** The pool's count of unanswered requests, with this one. 0 if the task has answered. */

@@ -43,7 +43,7 @@ export class LoginProcesses {
     return false;
   }
 
-  /** Lets the others finish their requests and exit. */
+  /** Tells the processes that the plan no longer needs to finish their requests and exit. */
   async stopUnwanted(): Promise<void> {
     for (const name of await this.list()) {
       if (this.wanted.includes(name)) continue;

@@ -25,7 +25,7 @@ export function renderCertificateFiles(
   ];
 }
 
-/** A host can be longer than a file's name. */
+/** The name of a host's certificate file. It has a digest, because a host can be too long for a file name. */
 export function certificateFileOf(host: string): string {
   return `host-${digestOf(host)}.pem`;
 }
@@ -50,7 +50,7 @@ function hasRsaKey(pem: string): boolean {
   try {
     return createPrivateKey(pem).asymmetricKeyType !== 'ec';
   } catch {
-    // HAProxy refuses it too.
+    // HAProxy refuses an unreadable key too, so the answer does not matter.
     return false;
   }
 }

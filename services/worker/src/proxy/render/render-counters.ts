@@ -17,7 +17,7 @@ export const POOLS_TABLE = 'counters/pools';
  * Each failure's line has its entry, which tells a path that has stopped working from one that never worked.
  */
 export const PATHS_TABLE = 'counters/paths';
-/** Not by pool, because a reload can give a route another one. */
+/** The key of PATHS_TABLE. It leaves out the pool, because a reload can give a route another one. */
 const PATH_KEY = 'capture.req.method,concat(,txn.host),concat(,txn.path),xxh32';
 
 export const FAILURES_RING = 'failures';
@@ -44,7 +44,7 @@ export const COUNTER_SECTIONS = [
   section(`ring ${FAILURES_RING}`, ['format rfc5424', `maxlen ${LINE_BYTES_MAX}`, 'size 131072']),
 ].join('');
 
-/** For a pool and its twin. */
+/** The rule that tracks a request in POOLS_TABLE. A pool and its twin share one entry. */
 export function poolCountRule(pool: string): string {
   return `track-sc2 str(${pool}) table ${POOLS_TABLE}`;
 }

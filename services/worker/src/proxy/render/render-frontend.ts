@@ -24,7 +24,7 @@ const LOG_FORMAT = [
   '%{+Q,+E}r %ST %B %Ta %si:%sp %ts',
 ].join(' ');
 
-/** Of clients. Hops have as many again. */
+/** The most connections of clients. Hops may have as many again. */
 export const CONNECTIONS_MAX = 30_000;
 
 const HSTS = 'max-age=31536000';

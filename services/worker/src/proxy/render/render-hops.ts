@@ -44,7 +44,7 @@ export const RESUMING_RULES = [
   'set-var(txn.passed) req.hdr(skep-passed)',
 ];
 
-/** Rules for both, before routing. After a reload, an old process passes each further request to the new one. */
+/** Rules for every request, before routing. After a reload, an old process passes further requests to the new one. */
 export const HOP_RULES = [
   ...['scheme', 'checked', 'passed'].map((name) => `del-header skep-${name}`),
   `set-var(txn.hop) str(${DIRECT_HOP}) if { stopping }`,

@@ -136,7 +136,7 @@ function hasOptions({ stripsPrefix, redirectTo, hasHsts, kind }: CheckedRoute): 
   return stripsPrefix || hasHsts || redirectTo !== undefined || kind.stickyCookie !== undefined;
 }
 
-/** A closed route may be one whose restriction is invalid. */
+/** Whether the route limits who may use it. A closed route counts, because its restriction may be what is invalid. */
 function isRestricted({ allowed, passwords, isClosed }: CheckedRoute): boolean {
   return allowed.length > 0 || passwords !== undefined || isClosed;
 }

@@ -4,7 +4,7 @@ import type { PoolKind } from '../checked-plan.ts';
 import { fromVersion } from './render-common.ts';
 import { IS_HTTP2 } from './render-hops.ts';
 
-/** HAProxy takes each as a prefix, so "text/" would include event streams. */
+/** The content types to compress. HAProxy takes each as a prefix, so "text/" would include event streams. */
 const TEXT_TYPES = [
   ...['html', 'plain', 'css', 'javascript', 'xml', 'csv', 'markdown', 'calendar', 'vtt'].map((name) => `text/${name}`),
   ...['json', 'javascript', 'x-javascript', 'xml', 'yaml'].map((name) => `application/${name}`),
@@ -35,7 +35,7 @@ const COMPRESSION_LINES = [
     `if ${LACKS_VARY} { res.fhdr(content-type) -m beg -i ${TEXT_TYPES} } || ${LACKS_VARY} { status 304 }`,
 ];
 
-/** For a pool and its twin. A repeated request passes both, so no line may add to its own result. */
+/** The response rules of a pool and its twin. A repeated request passes both, so they must be idempotent. */
 export function responseLines({ responses, stickyCookie }: PoolKind): string[] {
   if (responses === undefined) return [];
   const rules = responses.headers.map(headerRule);

@@ -32,7 +32,10 @@ export const POOL_CHOICE = [
   'use_backend %[var(txn.pool),concat(,txn.twin)]',
 ];
 
-/** Rules choose the task, because a retry ignores them and asks the balancer, which always takes the first server. */
+/**
+ * A twin's settings. `use-server` rules choose the task. A retry ignores them and asks the balancer, which always takes
+ * the first server, REPEAT_SERVER.
+ */
 export function twinLines(pool: string, { protocol, stickyCookie }: PoolKind): string[] {
   const share = `var(txn.count),div(txn.turns),mul(${SHARE_STEP}),mod(${TURN_SHARES})`;
   return [
@@ -55,8 +58,8 @@ export function twinLines(pool: string, { protocol, stickyCookie }: PoolKind): s
 }
 
 /**
- * A repeat has passed its route's restrictions and has been rewritten. The first frontend logs and times it. This one
- * knows its task, and counts it.
+ * The frontend for second attempts. Such a request has passed its route's restrictions and has been rewritten. The
+ * first frontend logs and times it. This one knows its task, and counts it.
  */
 export function renderRepeats(connectionsMax: number): string {
   return section('frontend repeat', [

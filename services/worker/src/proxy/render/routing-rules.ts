@@ -21,7 +21,7 @@ const IS_PLAIN = `{ var(txn.route) -m end ,plain } !${IS_GRPC}`;
 /** The "http-request" rules that find a request's route in the maps, and set the variables that its pool reads. */
 export function routingRules(plan: CheckedPlan): string[] {
   const hasProxies = plan.trustedProxies.length > 0;
-  // These need the allowlist's verdict. Without them it can come later, because a plain route has no allowlist.
+  // These rules need the allowlist's verdict. Without them it can come later, since a plain route has no allowlist.
   const barriers = [...maintenanceRules(plan), ...(passwordListsOf(plan).length > 0 ? LOGIN_RULES : [])];
   return [
     'set-var(txn.client) src',
@@ -68,7 +68,7 @@ function answer(status: number, text: string, condition: string): string {
   return `return status ${status} content-type text/plain string "${text}\\n" ${condition}`;
 }
 
-/** Sets a variable to the source in the form in which ranges.map has addresses. It is in no range if it is none. */
+/** Sets a variable to the address in `source`, in the format of ranges.map. A non-address matches no range. */
 export function addressRules(variable: string, source: string, condition = ''): string[] {
   return [
     `set-var(${variable}) str(${NONE}) ${condition}`,
@@ -124,7 +124,7 @@ const HOST = [
     '{ var(txn.site) -m sub ,acme, } { str(thumbprint),map(settings.map) -m found }',
 ];
 
-/** A path is passed on as it came, and applications differ in how they read it. So no dot segment is let through. */
+/** Finds the route. Refuses dot segments, because the path is passed on as is and applications read it differently. */
 const ROUTE = [
   'set-var(txn.path) path',
   'set-var(txn.decoded) path,url_dec',
@@ -147,7 +147,7 @@ const ALLOWLIST = [
   `set-var(txn.denied) bool(1) if ${HAS_ALLOWLIST} !${isListedIn('allowlist')}`,
 ];
 
-/** The frontend answers, so that a route's metrics count no errors. A client that the route denies still gets 403. */
+/** Serves maintenance pages from the frontend, so a route's metrics count no errors. Denied clients still get 403. */
 function maintenanceRules(plan: CheckedPlan): string[] {
   const answers = pageRules(plan);
   if (answers.length === 0) return [];
@@ -197,7 +197,7 @@ const GUARD = [
   answer(400, 'The path is ambiguous.', `if ${IS_GUARDED} !{ '${fieldOf('name')},lower,strcmp(txn.guard)' eq 0 }`),
 ];
 
-/** The pool's rules deny and redirect, because there a request is counted for its route. */
+/** Applies the route's options. The pool denies and redirects, because there a request is counted for its route. */
 const OPTIONS = [
   ...readFields('prefix', 'stripped', 'redirect'),
   'set-var(txn.insecure) bool(1) if { var(txn.scheme) -m str http } !{ var(txn.site) -m sub ,off, }',

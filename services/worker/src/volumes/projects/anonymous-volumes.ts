@@ -118,7 +118,10 @@ function earlierTasksOf({ tasks }: AnonymousVolumeDependencies, task: Task): rea
   return task.keepsAnonymousVolumes === true ? tasks().filter(isOfSlot) : [];
 }
 
-/** The slot's containers on this node, from the one that ran last. A failed `start-first` update leaves a newer one. */
+/**
+ * The slot's containers on this node, by when they last ran, latest first. After a failed `start-first` update, the
+ * newest container is not the one that ran last.
+ */
 async function predecessorsOf(
   parts: AnonymousVolumeDependencies,
   successor: Task,

@@ -247,7 +247,7 @@ function keyOfName(stack: string, name: string): string {
   return filesKeyOf({ stack, filesId: name.replace(/-\d+-\d+$/, '') });
 }
 
-/** It includes the path, because web servers take a file for unchanged if its size and time are. */
+/** The key under which trees share a file. It has the path, as web servers detect changes by size and time alone. */
 function identityOf({ path, digest, mode }: SentFile): string {
   return `${digest} ${mode} ${path}`;
 }
@@ -299,7 +299,7 @@ async function flush(path: string): Promise<void> {
   await file.sync().finally(() => file.close());
 }
 
-/** Leaves one of Node's four file threads to the rest of the worker. */
+/** Runs `act` on the items concurrently, but leaves one of Node's four file threads to the rest of the worker. */
 async function forEach<T>(items: readonly T[], act: (item: T) => Promise<void>): Promise<void> {
   const queue = items.values();
   const work = async (): Promise<void> => {

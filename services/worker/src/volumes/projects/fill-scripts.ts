@@ -149,7 +149,7 @@ function pathsOf(edits: readonly { readonly path: string }[]): string[] {
   return edits.map(({ path }) => path);
 }
 
-/** printf is built in, so the list may be longer than a command line. */
+/** A script that runs the command on the paths. printf is built in, so the list may exceed a command line's limit. */
 function each(command: string, paths: readonly string[]): string {
   return paths.length === 0 ? ':' : `printf '%s\\0' ${words(paths)} | xargs -0 ${command}`;
 }

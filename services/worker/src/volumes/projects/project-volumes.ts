@@ -93,7 +93,7 @@ export class ProjectVolumes {
     });
   }
 
-  /** Undefined unless this node has such a volume of the stack. */
+  /** Calls `use` with the volume's folder and a way to run a helper on it. Undefined if the stack lacks it here. */
   private async read<T>(
     { stack, volume }: VolumeKey,
     signal: AbortSignal,
@@ -106,7 +106,7 @@ export class ProjectVolumes {
     return this.inTurn(volume, () => use(found.Mountpoint, (work) => withShell(local, { volumes }, signal, work)));
   }
 
-  /** Undefined also for a volume with driver options. */
+  /** Inspects a volume. Undefined if it is missing or has driver options. */
   private async findPlain(volume: string, signal: AbortSignal): Promise<VolumeJson | undefined> {
     const found = await this.parts.local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
     return Object.keys(found?.Options ?? {}).length > 0 ? undefined : found;

@@ -177,7 +177,7 @@ async function lookAt(shell: Shell, input: MergeInput): Promise<ReadonlyMap<stri
   return found;
 }
 
-/** Also those of the ancestors. Databases get no digest: they may be large, and are never merged. */
+/** What is at each edit's path and its ancestors. Databases get no digest: they may be large, and are never merged. */
 async function readContents(
   shell: Shell,
   edits: readonly Pick<FileEdit, 'path' | 'isData'>[],
