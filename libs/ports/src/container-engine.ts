@@ -189,6 +189,8 @@ export interface ContainerEngine {
   /** Stop signal, then a kill after the grace period. Resolves when it no longer runs. */
   stopContainer(id: string, gracePeriodMs: number, signal: AbortSignal): Promise<void>;
   killContainer(id: string, signal: AbortSignal): Promise<void>;
+  /** Rejects if the container is not paused. */
+  unpauseContainer(id: string, signal: AbortSignal): Promise<void>;
   removeContainer(id: string, signal: AbortSignal): Promise<void>;
   inspectContainer(id: string, signal: AbortSignal): Promise<ContainerInspection | undefined>;
   /** The driver, options and labels of a volume; undefined when the engine has none of this name. */

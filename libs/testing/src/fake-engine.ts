@@ -273,6 +273,10 @@ export class FakeEngine implements ContainerEngine {
     await this.stopContainer(id);
   }
 
+  async unpauseContainer(id: string): Promise<void> {
+    throw new EngineError('conflict', `Container ${id} is not paused`, 'terminal');
+  }
+
   async removeContainer(id: string): Promise<void> {
     await this.enter('removeContainer');
     const container = this.find(id);

@@ -186,6 +186,11 @@ export class DockerEngine implements ContainerEngine {
     }
   }
 
+  async unpauseContainer(id: string, signal: AbortSignal): Promise<void> {
+    const reply = await this.change('POST', `/containers/${pathSegment(id)}/unpause`, signal);
+    if (reply.status !== 204) throw toEngineError(reply, `unpause container ${id}`);
+  }
+
   async removeContainer(id: string, signal: AbortSignal): Promise<void> {
     this.meter.forget(id);
     const path = `/containers/${pathSegment(id)}`;

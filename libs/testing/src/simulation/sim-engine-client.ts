@@ -102,6 +102,10 @@ export class SimEngineClient implements ContainerEngine {
     return this.change(`kill container ${id}`, signal, (truth) => truth.killContainer(id), { container: id });
   }
 
+  async unpauseContainer(id: string): Promise<void> {
+    throw new EngineError('conflict', `Container ${id} is not paused`, 'terminal');
+  }
+
   removeContainer(id: string, signal: AbortSignal): Promise<void> {
     return this.change(`remove container ${id}`, signal, (truth) => truth.removeContainer(id), { container: id });
   }

@@ -144,13 +144,14 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expectIntact('the file after the undo', await inside('shop_web', 'cat /data/a'), 'two\n');
   });
 
-  it('pause a task by default without ending it, also across a crash of the leader', async () => {
+  it('pause a task by default without ending it, and resume it while the leader is gone', async () => {
     const before = await taskOf('shop_web');
     await must('volume', 'backup', '--detach', 'shop_files');
     await until('the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).not.toBe(''));
     await fixture.cluster.node('m1').kill();
     const helpers = (await docker('ps', '-aq', '-f', 'name=skep-helper')).split('\n').filter(Boolean);
     expect(await docker('inspect', containerOf(before), ...helpers)).not.toMatch(/battery|lab-secret/);
+    await until('the end of the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).toBe(''));
     await fixture.cluster.node('m1').start();
     await until('the backup', () => must('volume', 'wait', 'shop_files'));
     expect(await docker('ps', '-q', '-f', 'status=paused')).toBe('');

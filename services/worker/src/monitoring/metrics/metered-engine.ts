@@ -73,6 +73,10 @@ export class MeteredEngine implements ContainerEngine {
     return this.metrics.observe('kill', () => this.engine.killContainer(id, signal));
   }
 
+  unpauseContainer(id: string, signal: AbortSignal): Promise<void> {
+    return this.engine.unpauseContainer(id, signal);
+  }
+
   removeContainer(id: string, signal: AbortSignal): Promise<void> {
     return this.metrics.observe('remove', () => this.engine.removeContainer(id, signal));
   }

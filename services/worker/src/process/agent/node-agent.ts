@@ -2,6 +2,7 @@ import type { NodeDescription, NodeDirectives } from '@skep/contracts';
 import type { BootClock, Clock, ContainerEngine, Logger, Random, Runnable } from '@skep/ports';
 import { Contact } from '../../tasks/fencing/contact.ts';
 import { FenceGuard, type FenceGuardDependencies } from '../../tasks/fencing/fence-guard.ts';
+import { PauseGuard } from '../../tasks/fencing/pause-guard.ts';
 import type { NetworkAgent } from '../../network/model/network-agent.ts';
 import { NodeDescriber, type NodeDescriberOptions } from './node-describer.ts';
 import { Reporter } from '../../tasks/reporter.ts';
@@ -163,6 +164,8 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     random,
     logger,
   });
+  const cutOffMs = (): number => (session.isRegistered ? 0 : contact.partitionedMs());
+  const pauses = new PauseGuard({ engine, cutOffMs, runningTasks: () => tasks.runningTasks(), clock, logger });
   const hasRunningTasks = (): boolean => tasks.runningTasks().length > 0;
   const stops = new StopAnnouncer({ session, hasRunningTasks, proxy: parts.proxy, clock, logger });
   return {
@@ -170,7 +173,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     reporter,
     usage,
     stops,
-    runnables: [tasks, guard, usage, session],
+    runnables: [tasks, guard, pauses, usage, session],
     hasSession: () => session.isRegistered,
     engineProblem: () => describer.engineProblem,
     checkEngine: async (signal) => {
