@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { startHttpServer } from './http-server.ts';
+import { admits, startHttpServer } from './http-server.ts';
 
 function freePort(): Promise<number> {
   return new Promise((resolve) => {
@@ -31,6 +31,18 @@ describe('the HTTP side of a process', () => {
     } finally {
       await server.close();
     }
+  });
+
+  it.each([
+    ['0.0.0.0', '127.0.0.1', true],
+    ['0.0.0.0', '172.31.0.9', true],
+    ['0.0.0.0', '100.101.0.9', true],
+    ['0.0.0.0', '172.32.0.9', false],
+    ['0.0.0.0', '203.0.113.9', false],
+    ['0.0.0.0', '', false],
+    ['192.0.2.10', '203.0.113.9', true],
+  ])('listening on %s, admits the client "%s": %s', (host, client, isAdmitted) => {
+    expect(admits(host, client)).toBe(isAdmitted);
   });
 
   it('answers each path with its status, and refuses a port that is taken', async () => {

@@ -1,9 +1,21 @@
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
+import { BlockList } from 'node:net';
 
 /** Longer than the usual scrape intervals, so that a scraper keeps its connection. */
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
+
+/** Loopback, private, shared and link-local addresses. The internet routes none of them. */
+const PRIVATE_CLIENTS = new BlockList();
+PRIVATE_CLIENTS.addSubnet('127.0.0.0', 8);
+PRIVATE_CLIENTS.addSubnet('10.0.0.0', 8);
+PRIVATE_CLIENTS.addSubnet('172.16.0.0', 12);
+PRIVATE_CLIENTS.addSubnet('192.168.0.0', 16);
+PRIVATE_CLIENTS.addSubnet('100.64.0.0', 10);
+PRIVATE_CLIENTS.addSubnet('169.254.0.0', 16);
+const FORBIDDEN =
+  "Only private addresses are answered. To answer all, set SKEP_METRICS_ADDRESS to this node's address.";
 
 export interface HttpServerDependencies {
   /** Gives all series in Prometheus' text format. */
@@ -22,17 +34,22 @@ interface Reply {
   readonly body: string;
 }
 
+/** The answers name services, nodes and routes, so the default host, which is every interface, keeps them private. */
+export function admits(host: string, client: string): boolean {
+  return host !== '0.0.0.0' || PRIVATE_CLIENTS.check(client);
+}
+
 /** Serves `/metrics` and `/healthz` of a process on host:port. Rejects when the address is taken. */
 export async function startHttpServer(address: string, parts: HttpServerDependencies): Promise<HttpServer> {
+  const colon = address.lastIndexOf(':');
+  const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
   const answer: RequestListener = (request, response) => {
-    void route(request, parts)
+    void route(request, host, parts)
       .catch(() => json(500, { statusCode: 500, message: 'Internal server error' }))
       .then(({ status, type, body }) => {
         response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) }).end(body);
       });
   };
-  const colon = address.lastIndexOf(':');
-  const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
   const servers = [await listen(host, port, answer)];
   // A client may resolve localhost to either IP version. The machine need not support both.
   for (const { address: other } of host === 'localhost' ? await lookup(host, { all: true }) : []) {
@@ -43,9 +60,11 @@ export async function startHttpServer(address: string, parts: HttpServerDependen
 }
 
 async function route(
-  { method, url = '' }: IncomingMessage,
+  { method, url = '', socket }: IncomingMessage,
+  host: string,
   { metrics, health }: HttpServerDependencies,
 ): Promise<Reply> {
+  if (!admits(host, socket.remoteAddress ?? '')) return json(403, { message: FORBIDDEN, statusCode: 403 });
   const path = method === 'GET' || method === 'HEAD' ? URL.parse(url, 'http://localhost')?.pathname : undefined;
   if (path === '/metrics')
     return { status: 200, type: 'text/plain; version=0.0.4; charset=utf-8', body: await metrics.metrics() };
