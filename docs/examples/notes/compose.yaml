@@ -14,7 +14,6 @@ services:
 
   db:
     image: postgres:17-trixie
-    pull_policy: missing
     environment:
       POSTGRES_USER: notes
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password

@@ -453,3 +453,12 @@ it.each([
   const { services, warnings } = mustRead(`services: { db: { image: db, pull_policy: ${policy} } }`);
   expect([services[0].keepsDigest, warnings.length]).toEqual([keepsDigest, warningCount]);
 });
+
+it.each([
+  ['image: postgres:latest', true],
+  ['image: postgres:latest, pull_policy: always', undefined],
+  ['image: postgres:latest, command: pg_dump', undefined],
+  ['image: acme/app:latest', undefined],
+])('by default, only a database keeps its digest: %s', (keys, keepsDigest) => {
+  expect(mustRead(`services: { db: { ${keys} } }`).services[0].keepsDigest).toBe(keepsDigest);
+});

@@ -169,7 +169,7 @@ class StackReading {
         spec,
         modePlace: formatPlace(entry.report.place(['deploy', 'mode'])),
         ...present('architecture', toArchitecture(entry)),
-        ...(keepsDigest(entry) && { keepsDigest: true }),
+        ...(keepsDigest(entry, spec) && { keepsDigest: true }),
         ...((entry.service.restart ?? entry.service.deploy?.restart_policy) === undefined && {
           withoutRestartPolicy: true,
         }),

@@ -76,7 +76,7 @@ const serviceKeys: Keys = {
   platform: ['Run only on nodes of this architecture, and build for it', text('a platform such as linux/amd64')],
   'x-upgrade': ['false leaves the service out of upgrades that do not name it', flag],
   pull_policy: [
-    "Whether a deploy follows a tag that has moved (always, the default) or keeps the service's digest",
+    'Whether a deploy follows a tag that has moved (always) or keeps the digest (the default for a known database)',
     text('always, missing, if_not_present or never'),
   ],
   pid: ["Share the node's PID namespace; others than host give a warning", text('host')],

@@ -11,6 +11,7 @@ import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
 import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
 import { ROUTES_KEY } from '../route-document.ts';
+import { databaseOf } from '../values/databases.ts';
 import { present } from '../values/parsed.ts';
 import { toTexts } from './normalise-pairs.ts';
 import type { StackInputs } from './stack-inputs.ts';
@@ -139,9 +140,10 @@ export function toArchitecture({ service: { platform }, report }: ServiceEntry):
   return architecture && canonicalArchitecture(architecture);
 }
 
-/** Whether `pull_policy` keeps the service on its digest when the tag moves. */
-export function keepsDigest({ service: { pull_policy: policy }, report }: ServiceEntry): boolean {
-  if (!policy || policy === 'always') return false;
+/** Whether the service stays on its digest when the tag moves. Databases do, as a new version may convert the data. */
+export function keepsDigest({ service, report }: ServiceEntry, spec: ServiceSpec): boolean {
+  const policy = service.pull_policy || (databaseOf(spec) === undefined ? 'always' : 'missing');
+  if (policy === 'always') return false;
   const path = ['pull_policy'];
   if (policy === 'never') report.warn(path, 'acts as missing, because a node pulls an image that it lacks.');
   if (['missing', 'if_not_present', 'never'].includes(policy)) return true;

@@ -21,7 +21,7 @@ const DATABASES = [
 const DATA_PATH = /^\/(var\/lib\/(postgresql|mysql)|(pg)?data|bitnami)(\/|$)/;
 
 /** The database that the service runs, if any. With another command, its image runs a client or a backup tool. */
-function databaseOf({ mode, task }: ServiceSpec): object | undefined {
+export function databaseOf({ mode, task }: ServiceSpec): object | undefined {
   const { image, command, args } = task.container;
   const name = image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');
   const [program = '-'] = [...command, ...args].filter((word) => !word.includes('entrypoint'));
