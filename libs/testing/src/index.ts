@@ -49,3 +49,4 @@ export { LOSS_MARK, needsPrograms, type SkipOptions, skipUnless } from './test-o
 export { VirtualClock } from './virtual-clock.ts';
 export { smallestMessage } from './smallest-message.ts';
 export { chromiumOn } from './lab/lab-browser.ts';
+export { createRepository, useLocalRepository } from './cluster/restic-repository.ts';

@@ -1,6 +1,12 @@
 import { writeFileSync } from 'node:fs';
-import { condaForgeProgram, eventually, type LabCluster, type LabHost, type LabProcess } from '@skep/testing';
-import { createRepository } from './restic-repository.ts';
+import {
+  condaForgeProgram,
+  createRepository,
+  eventually,
+  type LabCluster,
+  type LabHost,
+  type LabProcess,
+} from '@skep/testing';
 
 const PORT = 9000;
 const BUCKET = 'backups';

@@ -2,6 +2,8 @@ import type { Task } from '@skep/contracts';
 
 export const PUBLISHED_PORT = 8080;
 export const REQUEST_COUNT = 20;
+/** The worker that has the volume, and whose power is not cut. */
+export const DATA_NODE = 'w1';
 /** How long the demo waits for the cluster to recover from a failure. */
 export const RECOVERY_TIMEOUT_MS = 60_000;
 
@@ -25,6 +27,8 @@ export interface DemoCluster {
   killManager(name: string): Promise<void>;
   /** Shows what needs real containers. */
   showMore?(replicas: readonly Replica[]): Promise<void>;
+  /** Takes back a release that has destroyed data, and returns what it would print. It needs real containers too. */
+  rollBackWithData?(): Promise<string>;
   /** What else to try with --keep. */
   moreCommands?(): readonly string[];
   /** Serves a manager's address on loopback, and returns that host:port. Absent if the managers are on loopback. */

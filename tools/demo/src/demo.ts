@@ -1,7 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { eventually, releasedProgram } from '@skep/testing';
-import { type DemoCluster, PUBLISHED_PORT, RECOVERY_TIMEOUT_MS, type Replica } from './demo-cluster.ts';
+import { DATA_NODE, type DemoCluster, PUBLISHED_PORT, RECOVERY_TIMEOUT_MS, type Replica } from './demo-cluster.ts';
 import { heading, showSwarmctl } from './output.ts';
 
 /** Runs a service and sends it requests. Then kills a replica, a worker and the leader, and shows each recovery. */
@@ -14,16 +14,14 @@ export class Demo {
 
   async show(): Promise<void> {
     await this.#run('node ls');
-    heading('Creating a service with three replicas');
-    await this.#run(`service create --name web --replicas 3 -p ${PUBLISHED_PORT}:80 ${this.#cluster.image}`);
-    await this.#run('service ls');
-    await this.#run('service ps web');
-    await this.#cluster.showTraffic(await this.#replicas());
-    await this.#killReplica();
-    await this.#killWorker();
+    // Both mostly wait, so they run at the same time.
+    const [transcript] = await Promise.all([this.#cluster.rollBackWithData?.(), this.#showWebService()]);
+    if (transcript !== undefined) {
+      heading('Meanwhile, a release of another stack destroyed its data, and was taken back');
+      process.stdout.write(transcript);
+    }
     await this.#killLeader();
     await this.#cluster.showTraffic(await this.#replicas());
-    await this.#cluster.showMore?.(await this.#replicas());
   }
 
   /** Prints commands to try, and a link to the dashboard. */
@@ -53,6 +51,18 @@ The link works once. For another, run "swarmctl dashboard"${replacement}.
 Press Ctrl-C here to stop and remove the cluster.`);
   }
 
+  async #showWebService(): Promise<void> {
+    heading('Creating a service with three replicas');
+    const flags = `--name web --replicas 3 --restart-delay 0s --update-monitor 100ms -p ${PUBLISHED_PORT}:80`;
+    await this.#run(`service create ${flags} ${this.#cluster.image}`);
+    await this.#run('service ls');
+    await this.#run('service ps web');
+    await this.#cluster.showTraffic(await this.#replicas());
+    await this.#killReplica();
+    await this.#killWorker();
+    await this.#cluster.showMore?.(await this.#replicas());
+  }
+
   async #killReplica(): Promise<void> {
     heading('Killing a replica outside Skep');
     const replica = mustExist((await this.#replicas())[0], 'a running replica');
@@ -63,7 +73,10 @@ Press Ctrl-C here to stop and remove the cluster.`);
 
   async #killWorker(): Promise<void> {
     const replicas = await this.#replicas();
-    const { nodeName } = mustExist(replicas[0], 'a running replica');
+    const { nodeName } = mustExist(
+      replicas.find((replica) => replica.nodeName !== DATA_NODE),
+      'a running replica',
+    );
     heading(`Cutting the power of ${nodeName}`);
     await this.#cluster.powerOff(nodeName);
     const lost = replicas.filter((replica) => replica.nodeName === nodeName);
@@ -108,7 +121,7 @@ Press Ctrl-C here to stop and remove the cluster.`);
   }
 
   async #runningTasks(): Promise<readonly Task[]> {
-    const tasks = await this.#list<Task>('task');
+    const tasks = JSON.parse(await this.#cluster.swarmctl(['service', 'ps', 'web', '--format', 'json'])) as Task[];
     return tasks.filter((task) => task.desiredState === 'running' && task.status.state === 'running' && !task.stranded);
   }
 

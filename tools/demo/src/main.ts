@@ -9,7 +9,8 @@ import { RealCluster } from './real-cluster.ts';
 const HELP = `Usage: npm run demo -- [--keep] [--simulate] [--no-build]
 
 Starts three managers and three workers, runs a service, injects failures and shows the recovery. Cleans up when it
-exits. As root on Linux, each worker has its own Docker Engine. Elsewhere, containers and traffic are simulated.
+exits. As root on Linux, each worker has its own Docker Engine, and a release is rolled back with its data. Elsewhere,
+containers and traffic are simulated.
 
   --keep       keep the cluster running until Ctrl-C, and print a link to its dashboard
   --simulate   simulate containers and traffic even if real ones can run, and install nothing

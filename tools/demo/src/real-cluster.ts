@@ -12,6 +12,7 @@ import {
   tryDebianPackages,
   type WebAnswer,
 } from '@skep/testing';
+import { rollBackWithData } from './data-rollback.ts';
 import { type DemoCluster, PUBLISHED_PORT, RECOVERY_TIMEOUT_MS, type Replica, REQUEST_COUNT } from './demo-cluster.ts';
 import { heading, printSpread, showSwarmctl } from './output.ts';
 
@@ -90,6 +91,11 @@ export class RealCluster implements DemoCluster {
     if (await obtain(['haproxy', 'curl'])) await this.#showRoute();
   }
 
+  async rollBackWithData(): Promise<string> {
+    const obstacle = await tryDebianPackages(['restic', 'rsync']);
+    return obstacle === undefined ? await rollBackWithData(this, this.#cluster.client.directory) : skipped(obstacle);
+  }
+
   moreCommands(): readonly string[] {
     return [
       `export DOCKER_HOST=unix://${this.#manager().dockerApiSocketPath}`,
@@ -157,8 +163,12 @@ export class RealCluster implements DemoCluster {
 /** Installs what one part of the demo needs. If it cannot, it says why, and only that part is left out. */
 async function obtain(packages: readonly string[]): Promise<boolean> {
   const obstacle = await tryDebianPackages(packages);
-  if (obstacle !== undefined) console.log(`This part is skipped. ${obstacle}`);
+  if (obstacle !== undefined) process.stdout.write(skipped(obstacle));
   return obstacle === undefined;
+}
+
+function skipped(obstacle: string): string {
+  return `This part is skipped. ${obstacle}\n`;
 }
 
 function replicaOf(answer: string): string {

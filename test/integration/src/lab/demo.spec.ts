@@ -15,6 +15,7 @@ it("runs the demo on real containers, without using the machine's own containerd
   const { code, stdout, stderr } = await onMachineWith(decoy, 'tools/demo/src/main.ts', '--no-build');
   expect([code, stderr]).toEqual([0, '']);
   expect(stdout).toMatch(/\$ docker exec[^]*https:\/\/web.test\/\n\{"hostname"[^]*The cluster was removed.\n$/);
+  expect(stdout).toMatch(/\ndestroyed\n\$ swarmctl stack rollback --with-data.*\n\$ swarmctl exec .*\nBuy milk\n/);
   expect(stdout).not.toContain('simulated');
 });
 

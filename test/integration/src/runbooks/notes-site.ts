@@ -1,12 +1,11 @@
 // The site that the runbooks recover, and a way to follow their steps.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { buildTestImage, eventually } from '@skep/testing';
+import { buildTestImage, createRepository, eventually } from '@skep/testing';
 import { expect } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { CHECKOUT } from '../packages.ts';
 import { normalise, patternOf, stepsOf } from '../page-steps.ts';
-import { createRepository } from '../restic-repository.ts';
 import type { RunbookLab } from './runbook-lab.ts';
 
 export const BALLAST_MIB = 32;

@@ -1,10 +1,16 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
-import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
+import {
+  condaForgeProgram,
+  eventually,
+  mustRunCommand,
+  needsPrograms,
+  releasedProgram,
+  useLocalRepository,
+} from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
-import { useLocalRepository } from '../restic-repository.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
 

@@ -1,11 +1,10 @@
 // Upgrades from a registry with a password, while a visitor writes and leaders die.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { eventually, mustRunCommand } from '@skep/testing';
+import { eventually, mustRunCommand, useLocalRepository } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { startRegistries } from '../image-registry.ts';
 import { expectNoneLost } from '../losses.ts';
-import { useLocalRepository } from '../restic-repository.ts';
 
 const SCHEDULE = 'x-upgrade: { schedule: "*/5 * * * * *", restore_on_failure: true }';
 

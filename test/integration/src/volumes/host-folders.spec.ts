@@ -1,12 +1,11 @@
 // A project that is deployed on its only node, so that its folders are host paths.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { eventually, needsPrograms } from '@skep/testing';
+import { eventually, needsPrograms, useLocalRepository } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { buildPostgresImage, postgresProgram } from '../databases/postgres-image.ts';
 import { expectIntact } from '../losses.ts';
-import { useLocalRepository } from '../restic-repository.ts';
 
 const PROGRAMS = { 'postgres 15': await postgresProgram(15) };
 

@@ -2,7 +2,7 @@
 // This writes an empty repository whose key opens at once, in the format of restic's design document.
 import { createCipheriv, createHash, randomBytes, scryptSync } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import type { LabCluster } from '@skep/testing';
+import type { LabCluster } from './lab-cluster.ts';
 
 const COST = { N: 16, r: 1, p: 1 };
 /** Any irreducible polynomial of degree 53 will do. */
