@@ -96,7 +96,7 @@ async function bundlePrograms(outdir: string): Promise<string[]> {
 function addAccelerator(folder: string): void {
   cpSync(path.join(ROOT, 'services', 'worker', 'bpf'), folder, { recursive: true });
   if (process.platform !== 'linux') return;
-  const { status, stderr } = spawnSync(path.join(folder, 'compile.sh'), [path.join(folder, 'accelerator.o')]);
+  const { status, stderr } = spawnSync(`${folder}/compile.sh`, [`${folder}/accelerator.o`], { encoding: 'utf8' });
   if (status === 0 || status === EXIT_COMMAND_NOT_FOUND) return;
   process.stderr.write(`${stderr}The accelerator was not compiled. Workers that use it will need clang.\n`);
 }
