@@ -372,7 +372,9 @@ describe.each(RELEASES)('release $name', (release) => {
         await cluster.manager.start(clockBehindBy(Date.now() - atMs - laterMs));
         expect(points[span].flat()).not.toEqual([]);
         const series = await until('the series', () => readSeries(cluster, span, subjects));
-        expect(series).toEqual(points[span].map((recorded) => expect.arrayContaining(recorded)));
+        // A later release may derive more figures from the stored traffic.
+        const atLeast = (point) => ({ ...point, traffic: point.traffic && expect.objectContaining(point.traffic) });
+        expect(series).toEqual(points[span].map((recorded) => expect.arrayContaining(recorded.map(atLeast))));
       });
     });
 });
