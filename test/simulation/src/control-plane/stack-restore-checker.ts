@@ -167,6 +167,8 @@ export class StackRestoreChecker {
     const stopped = (isAtRest ? view.list('service') : []).filter(
       ({ id, spec }) =>
         !isMigration(spec.task.container.image) &&
+        // A task that cannot pull its image ends at once, and the next one is created only after the back-off.
+        !BROKEN_IMAGES.includes(spec.task.container.image) &&
         view.tasksOfService(id).every(({ desiredState }) => desiredState !== 'running' && desiredState !== 'ready'),
     );
     const before = this.stoppedAtMs;
