@@ -41,6 +41,11 @@ export async function chooseProxy(
   throw new HttpError(`${variable} is not a URL such as http://proxy.example.com:3128`);
 }
 
+/** Whether it is a loopback or private address, which the internet does not route. */
+export function isPrivateAddress(address: string): boolean {
+  return [...LOOPBACK, ...PRIVATE].some((entry) => matches(entry, address, ''));
+}
+
 /** An entry is `*`, a domain, an address or a range of addresses, and can end with a port. */
 function matches(entry: string, host: string, port: string): boolean {
   const [, bracketed, plain, entryPort = port] = /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(entry) ?? [];

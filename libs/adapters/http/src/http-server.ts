@@ -1,19 +1,11 @@
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
-import { BlockList } from 'node:net';
+import { isPrivateAddress } from './choose-proxy.ts';
 
 /** Longer than the usual scrape intervals, so that a scraper keeps its connection. */
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
 
-/** Loopback, private, shared and link-local addresses. The internet routes none of them. */
-const PRIVATE_CLIENTS = new BlockList();
-PRIVATE_CLIENTS.addSubnet('127.0.0.0', 8);
-PRIVATE_CLIENTS.addSubnet('10.0.0.0', 8);
-PRIVATE_CLIENTS.addSubnet('172.16.0.0', 12);
-PRIVATE_CLIENTS.addSubnet('192.168.0.0', 16);
-PRIVATE_CLIENTS.addSubnet('100.64.0.0', 10);
-PRIVATE_CLIENTS.addSubnet('169.254.0.0', 16);
 const FORBIDDEN =
   "Only private addresses are answered. To answer all, set SKEP_METRICS_ADDRESS to this node's address.";
 
@@ -36,7 +28,7 @@ interface Reply {
 
 /** The answers name services, nodes and routes, so the default host, which is every interface, keeps them private. */
 export function admits(host: string, client: string): boolean {
-  return host !== '0.0.0.0' || PRIVATE_CLIENTS.check(client);
+  return host !== '0.0.0.0' || isPrivateAddress(client);
 }
 
 /** Serves `/metrics` and `/healthz` of a process on host:port. Rejects when the address is taken. */
