@@ -2,7 +2,7 @@ import type { SeededRandom } from '@skep/base';
 import type { Task, TaskSpec } from '@skep/contracts';
 
 /** Nobody has it. */
-const MISSING_IMAGE = 'missing:latest';
+export const MISSING_IMAGE = 'missing:latest';
 /** Its containers end soon after their start. */
 const CRASHING_IMAGE = 'crashing:latest';
 

@@ -2,7 +2,7 @@ import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
 import { containersIn, imagesIn, type PlaneTruth, QUIET_MS, textIn } from './plane-truth.ts';
-import { BROKEN_IMAGES, isMigration } from './sim-image.ts';
+import { BROKEN_IMAGES, isMigration, MISSING_IMAGE } from './sim-image.ts';
 import type { StackBackupChecker } from './stack-backup-checker.ts';
 
 /** Covers an election. Much longer, and a user would nearly always have begun something else. */
@@ -168,7 +168,7 @@ export class StackRestoreChecker {
       ({ id, spec }) =>
         !isMigration(spec.task.container.image) &&
         // A task that cannot pull its image ends at once, and the next one is created only after the back-off.
-        !BROKEN_IMAGES.includes(spec.task.container.image) &&
+        spec.task.container.image !== MISSING_IMAGE &&
         view.tasksOfService(id).every(({ desiredState }) => desiredState !== 'running' && desiredState !== 'ready'),
     );
     const before = this.stoppedAtMs;
