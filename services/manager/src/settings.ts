@@ -95,6 +95,7 @@ Options (each can also be set by its environment variable):
   --docker-api-address H:P Docker API over TLS, or off     (SKEP_DOCKER_API_ADDRESS, default 0.0.0.0:2376)
   --dashboard-address H:P  dashboard over TLS, or off      (SKEP_DASHBOARD_ADDRESS, default 0.0.0.0:2378)
   --metrics-address H:P    /metrics and /healthz           (SKEP_METRICS_ADDRESS, default 0.0.0.0:9323)
+                           on 0.0.0.0, only for clients with a private address
   --hostname NAME          node name                       (SKEP_HOSTNAME, default the machine's hostname)
   --log-level LEVEL        debug, info, warn or error      (SKEP_LOG_LEVEL, default info)
   --snapshot-entries N     log entries between snapshots   (SKEP_SNAPSHOT_ENTRIES, default ${SNAPSHOT_ENTRIES})

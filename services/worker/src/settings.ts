@@ -111,6 +111,7 @@ Options (each can also be set by its environment variable):
   --manager-process HOW     how to start and stop that manager    (SKEP_MANAGER_PROCESS, default: none)
   --advertise-address IP    address that other nodes use          (SKEP_ADVERTISE_ADDRESS, default: set at join)
   --metrics-address H:P     /metrics and /healthz                 (SKEP_METRICS_ADDRESS, default 0.0.0.0:9324)
+                            on 0.0.0.0, only for clients with a private address
   --hostname NAME           node name                             (SKEP_HOSTNAME, default: the engine's)
   --generic-resources LIST  e.g. gpu=GPU-a,gpu=GPU-b,licence=4    (SKEP_GENERIC_RESOURCES)
   --accelerator on|off      balance VIP connections with BPF      (SKEP_ACCELERATOR, default off)
