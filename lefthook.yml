@@ -6,9 +6,9 @@ pre-commit:
       glob: '*.{ts,mjs,json}'
       run: npx biome format --no-errors-on-unmatched {staged_files}
     # The fences around libs/core are rules of it.
-    eslint:
+    oxlint:
       glob: '*.{ts,mjs,cjs}'
-      run: npx eslint --no-warn-ignored {staged_files}
+      run: npx oxlint --no-error-on-unmatched-pattern {staged_files}
     contracts:
       glob: 'proto/**/*.proto'
       run: npm run contracts:check

@@ -1,4 +1,4 @@
-/* eslint-disable @typescript-eslint/no-explicit-any -- It keeps whatever JSON a test gives it. */
+/* oxlint-disable typescript/no-explicit-any -- It keeps whatever JSON a test gives it. */
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Duplex, duplexPair } from 'node:stream';

@@ -51,7 +51,7 @@ function generate(): GeneratedFiles {
 function emitDescriptor(parsed: protobuf.Root): string {
   const nested = getters(declarations(parsed), (object) => withoutOptions(object.toJSON()));
   return (
-    `/* eslint-disable @typescript-eslint/explicit-module-boundary-types -- a getter's type is its literal */\n\n` +
+    `/* oxlint-disable typescript/explicit-module-boundary-types -- a getter's type is its literal */\n\n` +
     `/** The contract in protobufjs' JSON form. */\n` +
     `export const descriptor = { nested: { skep: { nested: { v1: { nested: {\n${nested}} } } } } };\n`
   );

@@ -1,22 +1,37 @@
-import { execFileSync } from 'node:child_process';
-import { globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, globSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { ESLint } from 'eslint';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-
-// In CI typescript-eslint would take a file's text from the disk, where the probe is not.
-vi.stubEnv('TSESTREE_SINGLE_RUN', 'false');
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const scratch = mkdtempSync(path.join(tmpdir(), 'skep-fences-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-/** Rules that complain when this text stands in a file of the core. The file exists; only its text is replaced. */
-async function complaints(file: string, text: string): Promise<string[]> {
-  const eslint = new ESLint({ cwd: root });
-  const [result] = await eslint.lintText(text, { filePath: path.join(root, file) });
-  return (result?.messages ?? []).map((message) => message.ruleId ?? message.message);
+/** The linter reads only from the disk, so the probes are written to a copy of the checkout. */
+const copy = path.join(scratch, 'checkout');
+const runInCopy = (program, ...args) =>
+  spawnSync(path.join(root, 'node_modules/.bin', program), args, { cwd: copy, encoding: 'utf8', maxBuffer: 2 ** 26 });
+
+beforeAll(() => {
+  cpSync(root, copy, { recursive: true, filter: (file) => !/\/(node_modules|dist|\.git|\.nx)$/.test(file) });
+  // The links to the workspace's own packages are relative, and must lead into the copy.
+  cpSync(`${root}/node_modules/@skep`, `${copy}/node_modules/@skep`, { recursive: true, verbatimSymlinks: true });
+  for (const name of readdirSync(`${root}/node_modules`).filter((entry) => entry !== '@skep')) {
+    symlinkSync(`${root}/node_modules/${name}`, `${copy}/node_modules/${name}`);
+  }
+  // The rule for tags does nothing until Nx has stored its project graph.
+  expect(runInCopy('nx', 'show', 'projects').status).toBe(0);
+});
+
+function lint(...files) {
+  return JSON.parse(runInCopy('oxlint', '--format=json', ...files).stdout).diagnostics;
+}
+
+/** The rules that complain when this text replaces that of a file. */
+function complaints(file: string, text: string): string[] {
+  writeFileSync(path.join(copy, file), text);
+  return lint(file).map(({ code, message }) => /\((.*)\)/.exec(code ?? '')?.[1] ?? message);
 }
 
 /** What the compiler says when this text is a source of a core library; empty when it is content. */
@@ -47,22 +62,17 @@ function compilerSays(library: string, text: string): string {
 const coreLibraries = readdirSync(path.join(root, 'libs/core'));
 
 describe('first fence: Nx tags', () => {
-  // The rule does nothing until Nx has stored its project graph.
-  beforeAll(() => void execFileSync(path.join(root, 'node_modules/.bin/nx'), ['show', 'projects'], { cwd: root }));
-
   it.each([
     ['an adapter', "import { RpcServer } from '@skep/adapter-grpc';\nexport const probe = RpcServer;\n"],
     ['a port', "import type { Clock } from '@skep/ports';\nexport type Probe = Clock;\n"],
     ['a package that does I/O', "import { Server } from '@grpc/grpc-js';\nexport const probe = Server;\n"],
-  ])('refuses %s in the core', async (_what, text) => {
-    expect(await complaints('libs/core/base/src/text-order.ts', text)).toContain('@nx/enforce-module-boundaries');
+  ])('refuses %s in the core', (_what, text) => {
+    expect(complaints('libs/core/base/src/text-order.ts', text)).toContain('enforce-module-boundaries');
   });
 
-  it('refuses the worker in the manager', async () => {
+  it('refuses the worker in the manager', () => {
     const text = "import { probe } from '../../../worker/src/main.ts';\nexport const copy: unknown = probe;\n";
-    expect(await complaints('services/manager/src/state/replicated-store.ts', text)).toContain(
-      '@nx/enforce-module-boundaries',
-    );
+    expect(complaints('services/manager/src/state/replicated-store.ts', text)).toContain('enforce-module-boundaries');
   });
 });
 
@@ -89,44 +99,43 @@ describe('third fence: lint rules for what types cannot see', () => {
     ],
     ['files', "import { readFileSync } from 'node:fs';\nexport const probe = readFileSync;\n", 'no-restricted-imports'],
     ['the locale', "export const probe = 'a'.localeCompare('b');\n", 'no-restricted-syntax'],
-  ])('refuses %s in the core', async (_what, text, rule) => {
-    expect(await complaints('libs/core/base/src/text-order.ts', text)).toContain(rule);
+  ])('refuses %s in the core', (_what, text, rule) => {
+    expect(complaints('libs/core/base/src/text-order.ts', text)).toContain(rule);
   });
 
-  it.each(['host/host-plan.ts', 'filter/render-vip-table.ts'])('refuses the clock in network/%s', async (file) => {
-    const found = await complaints(`services/worker/src/network/${file}`, 'export const probe = Date.now();\n');
+  it.each(['host/host-plan.ts', 'filter/render-vip-table.ts'])('refuses the clock in network/%s', (file) => {
+    const found = complaints(`services/worker/src/network/${file}`, 'export const probe = Date.now();\n');
     expect(found).toContain('no-restricted-properties');
   });
 
-  it('lets pure code pass', async () => {
-    expect(await complaints('libs/core/base/src/text-order.ts', 'export const probe = 1;\n')).toEqual([]);
+  it('lets pure code pass', () => {
+    expect(complaints('libs/core/base/src/text-order.ts', 'export const probe = 1;\n')).toEqual([]);
   });
 });
 
 describe('the checks', () => {
   const code = globSync(['**/*.{ts,tsx,mjs,cjs}', '.*.cjs'], { cwd: root, exclude: ['**/node_modules', '**/dist'] });
-  const isTest = (file: string) => /\.spec\.ts$|(^|\/)testing(\/|\.ts$)|^test\//.test(file);
+  const isTest = (file: string) => /\.spec\.ts$|^test\//.test(file);
 
-  it('lint every file of code', async () => {
-    const eslint = new ESLint({ cwd: root });
-    const unlinted: string[] = [];
+  it('lint every file of code with its types', () => {
     for (const file of code) {
-      const config = await eslint.calculateConfigForFile(file);
-      if (config?.rules['@typescript-eslint/no-floating-promises']?.[0] !== 2) unlinted.push(file);
+      const text = readFileSync(path.join(root, file), 'utf8');
+      writeFileSync(path.join(copy, file), `${text}\nglobalThis.Promise.resolve();\n`);
     }
-    expect(code).toContain('eslint.config.mjs');
-    expect(unlinted).toEqual([]);
+    const found = lint().filter(({ code }) => code === 'typescript(no-floating-promises)');
+    expect(code).toContain('oxlint.config.ts');
+    expect(found.map(({ filename }) => filename).toSorted()).toEqual(code.toSorted());
   });
 
   it('type-check every source file and no test', () => {
-    const checked = ['tsconfig.source.json', 'tools/tsconfig.json', 'clients/dashboard/tsconfig.json'].flatMap(
-      (config) => {
-        const args = [path.join(root, 'node_modules/typescript7/bin/tsc'), '--showConfig', '-p', config];
-        const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
-        return (JSON.parse(shown) as { files: string[] }).files.map((file) => path.join(path.dirname(config), file));
-      },
-    );
-    const sources = code.filter((file) => /\.tsx?$/.test(file) && !file.startsWith('vitest.') && !isTest(file));
+    const { references } = JSON.parse(readFileSync(path.join(root, 'tsconfig.json'), 'utf8'));
+    const checked = ['tools', ...references.map((project) => project.path)].flatMap((folder) => {
+      const args = [path.join(root, 'node_modules/typescript7/bin/tsc'), '--showConfig', '-p', folder];
+      const shown = execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
+      return JSON.parse(shown).files.map((file) => path.join(folder, file));
+    });
+    // Fixtures are in a folder "testing" beside a project's "src".
+    const sources = code.filter((file) => /\/(src|files)\/.*\.tsx?$/.test(file) && !isTest(file));
     expect(checked.toSorted()).toEqual(sources.toSorted());
   });
 });

@@ -158,7 +158,7 @@ function link(source: string, fields: readonly FieldPlan[]): MessageCodec {
   const nested = fields.map((field) => (field.form === 'message' ? codecOf(field.type) : undefined));
   const tables = fields.map((field) => (field.form === 'enum' ? enumTables(field.type) : undefined));
   const runs = fields.map((field) => (field.isInRuns === true ? new SharedRuns() : undefined));
-  // eslint-disable-next-line @typescript-eslint/no-implied-eval -- as protobufjs does: the only way to straight code
+  // oxlint-disable-next-line typescript/no-implied-eval -- as protobufjs does: the only way to straight code
   const build = new Function('nested', 'tables', 'runs', 'runtime', source) as (...args: unknown[]) => MessageCodec;
   return build(nested, tables, runs, codecRuntime);
 }

@@ -200,7 +200,7 @@ class GrpcListener implements RpcListener {
     for (const method of service.methods) {
       // Handlers may be methods of an object: `this` stays theirs.
       const handler: AnyHandler = (...args) =>
-        (service.handlers[method.name] as AnyHandler).apply(service.handlers, args);
+        (service.handlers[method.name] as AnyHandler).call(service.handlers, ...args);
       implementation[method.name] = toGrpcHandler(method, handler, service.authorise, this.environment);
       const { path, requestStream, responseStream } = method.shape;
       if (requestStream || responseStream) continue;

@@ -1,6 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-/* eslint-disable @typescript-eslint/explicit-module-boundary-types -- a getter's type is its literal */
+/* oxlint-disable typescript/explicit-module-boundary-types -- a getter's type is its literal */
 
 /** The contract in protobufjs' JSON form. */
 export const descriptor = { nested: { skep: { nested: { v1: { nested: {
