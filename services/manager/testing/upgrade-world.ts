@@ -1,5 +1,4 @@
 import { hash } from 'node:crypto';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { UpgradeRunner } from '../src/orchestration/upgrades/upgrade-runner.ts';
 import { runningUpgradeOf } from '../src/state/stack-upgrades.ts';
 import { aCall, operatorApiOf } from './control-fixture.ts';
@@ -17,12 +16,6 @@ export class UpgradeWorld extends StackWorld {
   readonly api = this.apiWith({});
   /** The runner's calls, which a test may replace. */
   readonly calls = { ...this.api.Control, ...this.api.Stacks, fetchImage: async () => undefined };
-
-  constructor() {
-    super();
-    const object = { ...this.store.view.cluster(), featureLevel: FEATURE_LEVEL_SUPPORTED };
-    this.store.seed({ action: 'update', kind: 'cluster', object });
-  }
 
   apiWith(overrides) {
     const askNode = async (_, inquiry) => {

@@ -3,7 +3,7 @@ import { FEATURE_LEVEL_SUPPORTED, PREVIOUS_RELEASE } from '@skep/store';
 import { expect, it } from 'vitest';
 import { withVersionCheck } from './version-check.ts';
 
-const BOTH_WAYS = /older than Skep 0\.4\.0, so nothing was changed\. Either upgrade .* or stop all managers/;
+const BOTH_WAYS = /older than Skep 0\.5\.0, so nothing was changed\. Either upgrade .* or stop all managers/;
 
 /** A client of a cluster at this level, and the names of the calls that have reached it. */
 function connect(featureLevel, others = {}) {

@@ -1,7 +1,6 @@
 // Hides from viewers what messages quote from commands and tasks. Removing a spec's hidden values is not enough: the
 // message outlives the spec, and a database's errors also quote rows and the content of secrets.
 import type { QuotedOutput } from '@skep/contracts';
-import { LEVEL_OF_RECORDED_QUOTES, type StoreView } from '@skep/store';
 import { REDACTED, redactTexts } from './redacted-values.ts';
 
 /** No length limit of a message is lower, so only a text of this length can end in the middle of a quote. */
@@ -12,15 +11,10 @@ export interface Quoting {
   readonly quoted?: QuotedOutput | undefined;
 }
 
-/**
- * The record without quoted output, as a viewer sees it. Until the cluster's upgrade has ended, a record without
- * `quoted` may quote output too, so all its messages are redacted.
- */
-export function withoutOutput<T extends Quoting>(view: StoreView, record: T): T {
+/** The record without quoted output, as a viewer sees it. */
+export function withoutOutput<T extends Quoting>(record: T): T {
   const { quoted } = record;
-  if (quoted) return redactTexts(record, (text) => withoutQuotes(text, quoted.outputs));
-  const isRecorded = (view.cluster()?.featureLevel ?? Infinity) >= LEVEL_OF_RECORDED_QUOTES;
-  return isRecorded ? record : redactTexts(record, () => REDACTED);
+  return quoted ? redactTexts(record, (text) => withoutQuotes(text, quoted.outputs)) : record;
 }
 
 /** Records in `quoted` the outputs that the record's messages quote. `stored` is the record's previous version. */

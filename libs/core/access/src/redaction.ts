@@ -111,19 +111,19 @@ export function redactVolume(original: Volume): Volume {
 }
 
 export function redactPin(view: StoreView, original: VolumePin): VolumePin {
-  const { definition, ...pin } = redactTexts(pinWithoutOutput(view, original), volumeRedactor(view, original.id));
+  const { definition, ...pin } = redactTexts(pinWithoutOutput(original), volumeRedactor(view, original.id));
   if (definition === undefined) return pin;
   return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
 }
 
-function pinWithoutOutput(view: StoreView, pin: VolumePin): VolumePin {
+function pinWithoutOutput(pin: VolumePin): VolumePin {
   const { operation, history, backup } = pin;
-  const verification = backup?.verification && { verification: withoutOutput(view, backup.verification) };
+  const verification = backup?.verification && { verification: withoutOutput(backup.verification) };
   return {
     ...pin,
-    ...(operation && { operation: withoutOutput(view, operation) }),
-    ...(history && { history: { items: history.items.map((one) => withoutOutput(view, one)) } }),
-    ...(backup && { backup: { ...withoutOutput(view, backup), ...verification } }),
+    ...(operation && { operation: withoutOutput(operation) }),
+    ...(history && { history: { items: history.items.map((one) => withoutOutput(one)) } }),
+    ...(backup && { backup: { ...withoutOutput(backup), ...verification } }),
   };
 }
 

@@ -57,7 +57,7 @@ export function visibleVolumeTexts<T extends Quoting>(
 ): T {
   const redacted = hasRole(principal, 'operator')
     ? record
-    : names.reduce((rest, name) => redactTexts(rest, volumeRedactor(view, name)), withoutOutput(view, record));
+    : names.reduce((rest, name) => redactTexts(rest, volumeRedactor(view, name)), withoutOutput(record));
   return visibleTexts(view, principal, redacted);
 }
 

@@ -396,7 +396,6 @@ export {
   asRoutesUpdate,
   BACKEND_PROTOCOLS,
   type BackendProtocol,
-  omittedFieldsOf,
   UNCHANGED_RESPONSES,
   protocolOf,
   routeNameOf,

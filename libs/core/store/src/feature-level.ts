@@ -5,18 +5,12 @@ import type { Cluster } from '@skep/contracts';
  * which a cluster therefore stores only once every member can. The level in use stands in the cluster's object, and
  * the leader raises it (see computeFeatureLevel).
  *
- * 12. The messages of stored updates and volume operations have fields for their reasons and for what they quote. Also
- *     `runOnce`, `checkPath`, `firstStart`, `withoutRestartPolicy`, `healthyBefore` and a backup policy's `database`.
- *     A task's `hostname` and `memoryKills`, and a pin's `taskHostnames`. Stacks' backups, and host paths' restores.
- *     The kinds `tag` and `upgrade`, `checkImages`, a receiver's news, and a route's `responses`.
+ * 13. Nothing yet. List here what this release stores for the first time.
  */
-export const FEATURE_LEVEL_SUPPORTED = 12;
-
-/** From this level on no stored message quotes output without recording that. */
-export const LEVEL_OF_RECORDED_QUOTES = 12;
+export const FEATURE_LEVEL_SUPPORTED = 13;
 
 /** The oldest release whose programs may run beside this one. What earlier ones have stored is migrated. */
-export const PREVIOUS_RELEASE = { version: '0.4.0', featureLevel: 11 } as const;
+export const PREVIOUS_RELEASE = { version: '0.5.0', featureLevel: 12 } as const;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
@@ -24,11 +18,6 @@ export const FEATURE_LEVEL_UNSAID = 1;
 /** The level in use; before the cluster has its object, the first. */
 export function featureLevelOf(cluster: Cluster | undefined): number {
   return Math.max(cluster?.featureLevel ?? 0, FEATURE_LEVEL_UNSAID);
-}
-
-/** Whether the cluster may store the fields that the previous release lacks. */
-export function isUpgraded(cluster: Cluster | undefined): boolean {
-  return featureLevelOf(cluster) > PREVIOUS_RELEASE.featureLevel;
 }
 
 /**

@@ -6,8 +6,6 @@ export {
   FEATURE_LEVEL_UNSAID,
   FeatureLevelError,
   featureLevelOf,
-  isUpgraded,
-  LEVEL_OF_RECORDED_QUOTES,
   mustSupportLevel,
   PREVIOUS_RELEASE,
 } from './feature-level.ts';

@@ -59,21 +59,21 @@ export function routeUrl(route: Route): string {
 
 export const UNCHANGED_RESPONSES: RouteResponses = { compress: false, headers: [] };
 
-/** Route fields that older clients lack, grouped as they were added, each with the value that turns it off. */
+/** Route fields that were added later, in groups, each with the value that turns it off. */
 const LATER_FIELDS: readonly Partial<Route>[] = [
   { exact: false, hsts: false, backendTls: false },
   { responses: UNCHANGED_RESPONSES },
 ];
 
 /** The groups of later fields that `before` uses and that no route of `items` mentions, turned off. */
-export function omittedFieldsOf(items: readonly Route[], before: readonly Route[]): Partial<Route> {
+function omittedFieldsOf(items: readonly Route[], before: readonly Route[]): Partial<Route> {
   const mentions = (routes: readonly Route[], group: Partial<Route>): boolean =>
     routes.some((route) => Object.keys(group).some((field) => route[field as keyof Route] !== undefined));
   const omitted = LATER_FIELDS.filter((group) => mentions(before, group) && !mentions(items, group));
   return omitted.reduce((all, group) => ({ ...all, ...group }), {});
 }
 
-/** The routes as an update of `before` must send them. The managers keep the later fields that it omits. */
+/** The routes as an update of `before` must send them. Managers of 0.5.0 keep the later fields that it omits. */
 export function asRoutesUpdate(items: readonly Route[], before: Routes | undefined): Routes {
   const omitted = omittedFieldsOf(items, before?.items ?? []);
   return { items: items.map((route) => ({ ...route, ...omitted })) };

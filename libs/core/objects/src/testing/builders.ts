@@ -212,7 +212,7 @@ export function aCluster(overrides: DeepPartial<Cluster> = {}): Cluster {
         joinTokens: { worker: 'SWMTKN-1-worker', manager: 'SWMTKN-1-manager' },
       },
       defaultNetworkId: anId('network'),
-      featureLevel: 12,
+      featureLevel: 13,
     },
     overrides,
   );

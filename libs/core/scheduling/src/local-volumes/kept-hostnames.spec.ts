@@ -6,12 +6,12 @@ import { computePins } from './compute-pins.ts';
 const DATA = { type: 'volume', source: 'data', target: '/data', readOnly: false };
 const OLD_ID = '0123456789ab';
 
-function world({ name = 'shop_db', featureLevel = 12, mount = {}, container = {}, task = {}, mode } = {}) {
+function world({ name = 'shop_db', mount = {}, container = {}, task = {}, mode } = {}) {
   const given = { ...task, container: { mounts: [{ ...DATA, ...mount }], ...container } };
   const service = aService({ spec: { annotations: { name }, task: given, ...(mode && { mode }) } });
   const scenario = new Scenario()
     .node('n1')
-    .create({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) })
+    .create({ action: 'create', kind: 'cluster', object: aCluster() })
     .create({ action: 'create', kind: 'service', object: service });
   const { store } = scenario;
   const add = (id, on, parts) =>
@@ -50,7 +50,6 @@ describe('the host name of a task', () => {
       { mount: { readOnly: true, volume: { labels: { 'com.skep.pin': 'true' }, driver: '', driverOptions: {} } } },
       undefined,
     ],
-    ['managers of the previous release', { featureLevel: 11 }, undefined],
   ])('with %s', (_what, options, hostname) => {
     expect(world(options).place()).toBe(hostname);
   });

@@ -2,7 +2,7 @@
 // has the same host name as its predecessor.
 import type { Service, Task, VolumePin } from '@skep/contracts';
 import { deepEqual, isJob, positionOfTask, predefinedNetworkOf, SHORT_CONTAINER_ID_LENGTH } from '@skep/objects';
-import { type Change, isUpgraded, type StoreView, writeOf } from '@skep/store';
+import { type Change, type StoreView, writeOf } from '@skep/store';
 import { VolumeNeeds } from './volume-needs.ts';
 
 /** The longest label of a DNS name. The kernel allows a host name one character more. */
@@ -45,8 +45,7 @@ export function computeHostnameRecords(view: StoreView, serviceId: string): read
 /** The pinned volumes that a task writes to. None if its host name is not for the cluster to choose. */
 function pinnedVolumesOf(view: StoreView, task: Task): readonly string[] {
   const service = view.get('service', task.serviceId);
-  if (service === undefined || isJob(service.spec.mode) || !isUpgraded(view.cluster())) return [];
-  if (!isNamedByDefault(task)) return [];
+  if (service === undefined || isJob(service.spec.mode) || !isNamedByDefault(task)) return [];
   return (VolumeNeeds.for(task, view)?.needs ?? [])
     .filter(({ mount, site }) => !mount.readOnly && site.kind !== 'free' && site.kind !== 'except')
     .map(({ name }) => name);

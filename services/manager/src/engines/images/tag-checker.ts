@@ -2,7 +2,7 @@ import { Permits } from '@skep/adapter-system';
 import type { ImagesMethods, ResolveImageResponse, TagCheck } from '@skep/contracts';
 import { credentialsFor, EMPTY_META, minuteOf, registryOf } from '@skep/objects';
 import { ownCall, RpcError, type RpcHandlers } from '@skep/ports';
-import { isUpgraded, removalOf, type StoreView, writeOf } from '@skep/store';
+import { removalOf, type StoreView, writeOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { type Follower, followersOf, freshnessOf } from './followed-tags.ts';
@@ -29,7 +29,7 @@ export class TagChecker extends KeyedJobs<LoopDependencies & TagCheckDependencie
   protected async runJob(_key: string, signal: AbortSignal): Promise<number> {
     const { store, clock, logger } = this.dependencies;
     const { view } = store;
-    if (this.hasWaited && isUpgraded(view.cluster())) {
+    if (this.hasWaited) {
       const followers = followersOf(view);
       const followed = new Set(followers.map(({ tag }) => tag));
       const unused = view.list('tag').flatMap((check) => (followed.has(check.id) ? [] : removalOf('tag', check)));

@@ -35,14 +35,14 @@ async function aLeader() {
   return { clock, register, status: () => store.view.get('node', NODE.id).status };
 }
 
-it.each(['0.4.0', '0.10.0', '1.0.0'])('accepts a worker of %s', async (version) => {
+it.each(['0.5.0', '0.10.0', '1.0.0'])('accepts a worker of %s', async (version) => {
   const { register, status } = await aLeader();
   expect([await register(version), status().state]).toEqual([undefined, 'ready']);
 });
 
-it.each([undefined, '0.3.0'])('refuses a worker of %s, which is down only once it stops asking', async (version) => {
+it.each([undefined, '0.4.0'])('refuses a worker of %s, which is down only once it stops asking', async (version) => {
   const { clock, register, status } = await aLeader();
-  for (let attempt = 0; attempt < 30; attempt += 1) expect(await register(version)).toContain('older than Skep 0.4.0');
+  for (let attempt = 0; attempt < 30; attempt += 1) expect(await register(version)).toContain('older than Skep 0.5.0');
   expect(status()).toMatchObject({ state: 'unknown', refusal: { reason: expect.stringContaining('Install the') } });
   await clock.advance(60_000);
   expect(status().state).toBe('down');

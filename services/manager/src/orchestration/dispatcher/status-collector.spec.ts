@@ -32,13 +32,11 @@ describe('a reported status', () => {
   });
 
   it.each([
-    [12, undefined, 1, { count: 1, timesMs: [NOW_MS] }],
-    [12, { count: 2, timesMs: [1, 2] }, 4, { count: 4, timesMs: [2, NOW_MS, NOW_MS] }],
-    [12, { count: 2, timesMs: [1, 2] }, 1, undefined],
-    [11, undefined, 1, undefined],
-  ])('at level %i, with the kills %j and a count of %i, stores %j', (featureLevel, memoryKills, count, stored) => {
+    [undefined, 1, { count: 1, timesMs: [NOW_MS] }],
+    [{ count: 2, timesMs: [1, 2] }, 4, { count: 4, timesMs: [2, NOW_MS, NOW_MS] }],
+    [{ count: 2, timesMs: [1, 2] }, 1, undefined],
+  ])('with the kills %j and a count of %i, stores %j', (memoryKills, count, stored) => {
     const store = Store.of(1, [
-      { kind: 'cluster', object: aCluster({ featureLevel }) },
       { kind: 'task', object: aTask({ id: 't1', nodeId: 'n1', status: { ...status('running'), memoryKills } }) },
     ]);
     const reported = { ...status('running'), memoryKills: { count, timesMs: [] } };

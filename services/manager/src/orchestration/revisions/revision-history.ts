@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, isJob, isPreStartStep, stackOfSpec } from '@skep/objects';
 import { hasCompleted, isOneShot, type Timeline, toReleasedService, wallTimeline } from '@skep/orchestration';
-import { type Change, isUpgraded, type StoreAction, type StoreView, versionOf } from '@skep/store';
+import { type Change, type StoreAction, type StoreView, versionOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import {
   byName,
@@ -83,9 +83,7 @@ export class RevisionHistory {
     const others = this.services
       .filter(({ id }) => !own.has(id))
       .map((one) => ({ ...toReleasedService(one), ...((written || this.hasKeptRun(one)) && { unlisted: true }) }));
-    const storable = ({ withoutRestartPolicy, ...one }: ReleasedService): ReleasedService =>
-      withoutRestartPolicy && isUpgraded(this.view.cluster()) ? { ...one, withoutRestartPolicy } : one;
-    const services = [...(written?.items.map(storable) ?? []), ...others];
+    const services = [...(written?.items ?? []), ...others];
     const prunes = written?.prunes ?? this.newest?.cause === 'rollback';
     this.change(({ watch, scalings }) => ({
       ...recordStack(this.view, this.stack, file),
@@ -109,7 +107,7 @@ export class RevisionHistory {
   }
 
   recordVariables(given: RevisionVariables | undefined): void {
-    if (given === undefined || !isUpgraded(this.view.cluster())) return;
+    if (given === undefined) return;
     let length = 0;
     const fits = (name: string): boolean => (length += name.length + 1) <= VARIABLES_LENGTH_MAX;
     const variables = { withValue: given.withValue.filter(fits), withoutValue: given.withoutValue.filter(fits) };

@@ -2,7 +2,7 @@ import type { Upgrade, UpgradesMethods } from '@skep/contracts';
 import { computeScheduleStep, stackOfSpec, type UpgradePolicy, upgradePolicyOf } from '@skep/objects';
 import { historyOf } from '@skep/orchestration';
 import { ownCall, type Random, RpcError, type RpcHandlers } from '@skep/ports';
-import { type ChangeEvent, isUpgraded, type StoreView, updateOf } from '@skep/store';
+import { type ChangeEvent, type StoreView, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
@@ -34,7 +34,6 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
 
   protected async runJob(_key: string, signal: AbortSignal): Promise<number | undefined> {
     const { store } = this.dependencies;
-    if (!isUpgraded(store.view.cluster())) return undefined;
     const policies = policiesOf(store.view);
     // Otherwise a schedule that comes back would have missed the times in between.
     for (const { id } of store.view.list('upgrade').filter((one) => !policies.has(one.id))) {

@@ -4,7 +4,7 @@ import { withRollback, withSpec } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
-import { computeMigrations, migrate, untilMigrated } from './migrate.ts';
+import { migrate, untilMigrated } from './migrate.ts';
 import { withRecordedQuotes } from './quoted-output.ts';
 import { withUpdateReasons } from './update-reasons.ts';
 import { withImagesOfPastRollbacks } from './rolled-back-images.ts';
@@ -18,7 +18,7 @@ const statusOf = (message) => ({ state: 'paused', startedAtMs: 1, message });
 const pinWith = (parts) => ({ id: 'data', meta: aService().meta, nodeId: '', unused: false, ...parts });
 
 /** A leader whose voters have announced these levels, with a service and a volume as 0.2.0 stored them. */
-function aLeader(featureLevel, levels = [12]) {
+function aLeader(featureLevel, levels = [13]) {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
   const announce = (all) => store.setMembers(all.map((level) => ({ voter: true, featureLevel: level })));
@@ -88,40 +88,37 @@ describe('the output that a message about a volume quotes', () => {
     expect(withRecordedQuotes(pin)).toEqual(pin);
   });
 
-  it('is hidden from a viewer before the migration and after it', async () => {
+  it('is hidden from a viewer after the migration', async () => {
     const { store, run } = aLeader(11);
     const shown = () => visibleVolumeTexts(store.view, VIEWER, [], store.view.get('pin', 'data').backup).error;
-    expect(shown()).toBe('<redacted>');
     await run();
-    store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 12 } });
     expect(shown()).toBe('The dump command exited with code 1: <redacted>');
   });
 });
 
 describe('a new leader', () => {
-  it('migrates the records of a cluster of the previous release once, and leaves its level', async () => {
-    const { store, run } = aLeader(11, [12, 11, 11]);
+  it('changes nothing in a cluster of the previous release, which has migrated its objects', async () => {
+    const { store, run } = aLeader(12, [13, 12, 12]);
+    const { versionIndex } = store.view;
     await run();
-    expect(store.view.get('service', anId('web')).updateStatus.holdReason).toBe(HOLD);
-    expect(computeMigrations(store.view)).toEqual([]);
-    expect(store.view.cluster().featureLevel).toBe(11);
+    expect(store.view.versionIndex).toBe(versionIndex);
   });
 
-  it('changes nothing in an older cluster until most managers are upgraded, and then opens it', async () => {
-    const { clock, store, announce, run, stop } = aLeader(9, [12, 9, 9]);
+  it.each([6, 11])('changes nothing at level %i until most managers are upgraded, and then migrates', async (level) => {
+    const { clock, store, announce, run, stop } = aLeader(level, [13, level, level]);
     const { versionIndex } = store.view;
     const [migrated, opened] = [run(), untilMigrated(store, stop.signal)];
     await clock.advance(1_000);
     expect(store.view.versionIndex).toBe(versionIndex);
-    announce([12, 12, 9]);
+    announce([13, 13, level]);
     await clock.advance(1_000);
     await Promise.all([migrated, opened]);
-    expect(store.view.cluster().featureLevel).toBe(11);
-    expect(computeMigrations(store.view)).toEqual([]);
+    expect(store.view.cluster().featureLevel).toBe(12);
+    expect(store.view.get('service', anId('web')).updateStatus.holdReason).toBe(HOLD);
   });
 
   it('fails among older managers, so that one of them leads again', async () => {
-    const { clock, store, run } = aLeader(9, [12, 9, 9]);
+    const { clock, store, run } = aLeader(9, [13, 9, 9]);
     const failure = expect(run()).rejects.toThrow('only some of its managers are upgraded');
     await clock.advance(6_000);
     await failure;
@@ -137,7 +134,7 @@ describe('a new leader', () => {
   });
 
   it('tells a caller what to do while the migration cannot begin', async () => {
-    const { store, stop } = aLeader(9, [12, 9, 9]);
+    const { store, stop } = aLeader(9, [13, 9, 9]);
     await expect(untilMigrated(store, stop.signal, 0)).rejects.toThrow('Stop all managers, install');
   });
 });

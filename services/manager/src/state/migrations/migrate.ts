@@ -5,6 +5,7 @@ import { type Clock, type Logger, RpcError, timeoutSignal } from '@skep/ports';
 import {
   type Change,
   FEATURE_LEVEL_SUPPORTED,
+  featureLevelOf,
   type ObjectKind,
   PREVIOUS_RELEASE,
   type StoredObjects,
@@ -24,6 +25,12 @@ const POLL_MS = 50;
 const ANNOUNCEMENT_MS = 5_000;
 /** How long to wait for the migration. An election and the migration together take less. */
 const WAIT_MS = 4_000;
+
+/**
+ * A cluster at this level has been through the migrations below. They guess from what older releases stored, so on
+ * later objects they would bring back what a user has since changed.
+ */
+const MIGRATED_LEVEL = 12;
 
 const TOO_OLD =
   `This cluster is older than Skep ${PREVIOUS_RELEASE.version}, and only some of its managers are upgraded. ` +
@@ -48,6 +55,7 @@ export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal,
 
 /** The changes that migrate stored objects. Each can be repeated, and writes only fields the previous release knows. */
 export function computeMigrations(view: StoreView): readonly Change[] {
+  if (featureLevelOf(view.cluster()) >= MIGRATED_LEVEL) return [];
   const apply = <K extends ObjectKind>(kind: K, migration: (object: StoredObjects[K]) => StoredObjects[K]): Change[] =>
     view.list(kind).flatMap((before) => {
       const after = migration(before);

@@ -1,6 +1,5 @@
 import { PROJECT_PATH_LABEL, STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
 import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
@@ -322,14 +321,12 @@ describe("a stack's restore", () => {
 
   it.each([
     ['for an operator', { principal: { role: 'operator', stacks: [] } }, 'needs the admin role'],
-    ['while a manager of the previous release may continue it', { featureLevel: 11 }, 'Upgrade them first'],
     ['on another node', { isLost: true }, 'create /srv there, run "swarmctl volume adopt wal NODE"'],
-  ])("refuses a host path's restore %s", async (_, { principal = ADMIN, featureLevel, isLost }, refusal) => {
+  ])("refuses a host path's restore %s", async (_, { principal = ADMIN, isLost }, refusal) => {
     const world = await aReleasedWorld();
     const { view } = world.store;
     const definition = { driver: 'local', driverOptions: { device: '/srv' }, labels: { [PROJECT_PATH_LABEL]: '/srv' } };
     world.put('pin', { ...world.pins[1], definition });
-    world.put('cluster', { ...view.cluster(), featureLevel: featureLevel ?? FEATURE_LEVEL_SUPPORTED });
     const usable = view.list('node').filter(({ id }) => !isLost || id !== world.target.nodeId);
     const choice = { backup: world.backups()[0], skipped: [], usable };
     expect(() => planStackRestore(view, choice, { principal, id: 'op', stack: 'shop', release: {} })).toThrow(refusal);

@@ -3,7 +3,7 @@ import { hostnameIn, pathWithin, repositoryDirectoryOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hostPathOfVolume } from '../../../volumes/backups/policies/stack-volumes.ts';
 import type { HostFolder } from '../../../volumes/local-volumes/operations/operation-state.ts';
-import { deny, requireUpgraded } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 
 /** What a restore or undo on that node replaces, if the volume is a host path. Throws RpcError if it may not. */
 export function planHostFolder(
@@ -15,7 +15,6 @@ export function planHostFolder(
   const path = hostPathOfVolume(view, name);
   if (path === undefined) return { warnings: [] };
   deny(roleDenial(principal, 'admin', 'Restoring a path of a node'));
-  requireUpgraded(view, "A host path's restore");
   const pinned = view.list('pin').flatMap((pin) => (pin.nodeId === nodeId && hostPathOfVolume(view, pin.id)) || []);
   const repository = repositoryDirectoryOf(view.cluster()?.backups?.repository ?? '') ?? [];
   const spared = [pinned, repository].flat().flatMap((other) => pathWithin(path, other) || []);

@@ -19,7 +19,7 @@ import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/poli
 import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny, requireUpgraded } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { callerNameOf } from '../identity.ts';
@@ -152,7 +152,7 @@ export function stackBackupHandlers(
 
 function checked(view: StoreView, stack: string): StoreView {
   checkStackName(stack);
-  return requireUpgraded(view, "A stack's backup");
+  return view;
 }
 
 function checkRestoreRequest(view: StoreView, request: RestoreStackRequest): void {

@@ -1,7 +1,7 @@
 import { assertNever } from '@skep/base';
 import { LogStoreError, RpcError } from '@skep/ports';
 import { describeProblems, type SpecProblem } from '@skep/objects';
-import { type ApplyOutcome, isUpgraded, type StoreView } from '@skep/store';
+import type { ApplyOutcome } from '@skep/store';
 import { type ManagerMember, ReplicationError } from '../../../state/replicated-store.ts';
 
 /** The RpcError for a proposal or a read that Raft could not complete, with the original error as its cause. */
@@ -89,13 +89,4 @@ export function refuseProblems(problems: readonly SpecProblem[]): void {
 /** Throws RpcError `permission-denied` if there is a denial. */
 export function deny(denial: string | undefined): void {
   if (denial !== undefined) throw new RpcError('permission-denied', denial);
-}
-
-/** Throws RpcError while a manager of the previous release would drop or misread what `subject` stores. */
-export function requireUpgraded(view: StoreView, subject: string): StoreView {
-  if (isUpgraded(view.cluster())) return view;
-  throw new RpcError(
-    'failed-precondition',
-    `${subject} needs all managers on this version of Skep. Upgrade them first.`,
-  );
 }

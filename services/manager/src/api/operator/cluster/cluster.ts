@@ -14,7 +14,7 @@ import { FEATURE_LEVEL_SUPPORTED, type StoreView, updateOf } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
 import { memberOfNode } from '../../../state/members.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseProblems, requireUpgraded, versionMismatch } from '../base/errors.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
 type ClusterMethod =
@@ -106,7 +106,6 @@ function planUpdate(view: StoreView, { versionIndex, spec, encrypt }: UpdateClus
     throw versionMismatch({ objectKind: 'cluster', id, wanted: versionIndex, found: meta.versionIndex });
   }
   refuseProblems(validateClusterSpec(spec));
-  if (spec.checkImages !== undefined) requireUpgraded(view, 'checkImages');
   if (spec.annotations.name !== before.spec.annotations.name) {
     throw new RpcError('invalid-argument', 'annotations.name: the cluster cannot be renamed. Keep its current name.');
   }

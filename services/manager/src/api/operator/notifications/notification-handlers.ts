@@ -5,7 +5,6 @@ import { type StoreView, updateOf, writeOf } from '@skep/store';
 import { toWebRequest } from '../../../monitoring/notifications/formats.ts';
 import { toNotification, withOutcome } from '../../../monitoring/notifications/outbox.ts';
 import { sendRequest } from '../../../monitoring/notifications/send-request.ts';
-import { requireUpgraded } from '../base/errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
@@ -26,7 +25,6 @@ export function notificationHandlers(
     addReceiver: async (request, context) => {
       const receiver = parseReceiver(request);
       return access.write(context, (view) => {
-        if (receiver.imageUpdates) requireUpgraded(view, 'News of images');
         if (view.get('receiver', receiver.id) !== undefined) {
           const remedy = `To replace it, first run "swarmctl notify rm ${receiver.id}".`;
           throw new RpcError('already-exists', `The receiver "${receiver.id}" already exists. ${remedy}`);

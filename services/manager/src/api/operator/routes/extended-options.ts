@@ -1,36 +1,12 @@
-// Options of routes and of the proxy that an update keeps unless it mentions them.
+// The optional switches of routes and of the proxy: how they are stored, and when they would have no effect.
 import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
-import {
-  deepEqual,
-  hostnameOf,
-  omittedFieldsOf,
-  routeNameOf,
-  routesOf,
-  tlsOf,
-  UNCHANGED_RESPONSES,
-} from '@skep/objects';
+import { deepEqual, routeNameOf, routesOf, tlsOf, UNCHANGED_RESPONSES } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { isUpgraded, type StoreView } from '@skep/store';
-import { requireUpgraded } from '../base/errors.ts';
-import { findOldProxies, RESPONSE_OPTIONS } from './route-status.ts';
+import type { StoreView } from '@skep/store';
 
-/**
- * Routes that omit fields which an older client does not know keep the stored ones if they are otherwise equal.
- * Throws RpcError if they are not, since it is then unknown which route is meant.
- */
-export function withKeptSwitches(given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  const [items, before] = [routesOf(given), stored?.routes?.items ?? []];
-  if (items.length === 0) return given;
-  const omitted = omittedFieldsOf(items, before);
-  if (deepEqual(omitted, {})) return { ...given, routes: { items: items.map(tidied) } };
-  const asRead = before.map((route) => tidied({ ...route, ...omitted }));
-  if (deepEqual(items, asRead)) return { ...given, routes: { items: before } };
-  const options = omitted.responses === undefined ? 'exact, hsts or protocol=https' : RESPONSE_OPTIONS;
-  throw new RpcError(
-    'failed-precondition',
-    `routes: the service's routes use ${options}, and the update leaves these fields out. ` +
-      'Upgrade swarmctl, or send them, if only as false or empty.',
-  );
+/** The spec with its routes as they are stored, so that a switch that is sent as off is no change. */
+export function withTidiedRoutes(given: ServiceSpec): ServiceSpec {
+  return given.routes === undefined ? given : { ...given, routes: { items: given.routes.items.map(tidied) } };
 }
 
 /** The settings with the stored ones that the update leaves out. An empty list and false remove it. */
@@ -51,18 +27,7 @@ export function refuseIneffectiveOptions(view: StoreView, spec: ServiceSpec, ser
   const stored = view.get('service', serviceId)?.spec.routes?.items ?? [];
   for (const route of routesOf(spec)) {
     const name = routeNameOf(route);
-    if (route.checkPath !== undefined && !isUpgraded(view.cluster())) {
-      throw new RpcError('failed-precondition', `Route ${name}: check needs an upgrade of every manager first.`);
-    }
     const before = stored.find((one) => routeNameOf(one) === name);
-    if (route.responses !== undefined && !deepEqual(route.responses, before?.responses)) {
-      const subject = `Route ${name}: ${RESPONSE_OPTIONS}`;
-      const [old] = findOldProxies(requireUpgraded(view, subject));
-      if (old !== undefined) {
-        const problem = `${subject} would be ignored by the older worker on ${hostnameOf(old)}`;
-        throw new RpcError('failed-precondition', `${problem}. Upgrade it first.`);
-      }
-    }
     if (!hasIdleHsts(route, settings) || (before !== undefined && hasIdleHsts(before, settings))) continue;
     throw new RpcError(
       'failed-precondition',

@@ -1,15 +1,12 @@
 import { computeServedRoutes, isProxyNode, maintenanceStackOf, NO_EXPOSURES, proxyProblemOf } from '@skep/assignments';
 import { compareText } from '@skep/base';
 import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
-import { hostnameOf, routeNameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import { hostnameOf, routeNameOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { certificateStatusOf } from '../../../routes/certificate-status.ts';
 import { taskCounts } from '../../../state/service-status.ts';
 
 const STARTING = 'The proxy is starting.';
-
-export const RESPONSE_OPTIONS = 'compress, set-header or remove-header';
-const TOO_OLD = `Its worker is too old, and ignores a route's ${RESPONSE_OPTIONS}. Upgrade it.`;
 
 /** Every route of the cluster, ordered by host and path. */
 export function listRouteStatuses(view: StoreView, nowMs: number): readonly RouteStatus[] {
@@ -46,8 +43,6 @@ export function listRouteStatuses(view: StoreView, nowMs: number): readonly Rout
 
 /** The nodes that should run a proxy, ordered by host name. A manager without a worker runs none. */
 export function listProxyNodes(view: StoreView, settings: ProxySettings | undefined): readonly ProxyNode[] {
-  const isAsked = view.list('service').some(({ spec }) => routesOf(spec).some((one) => one.responses !== undefined));
-  const old = new Set(isAsked ? findOldProxies(view) : []);
   return view
     .list('node')
     .filter((node) => node.status.address !== '' && isProxyNode(settings, node))
@@ -55,19 +50,10 @@ export function listProxyNodes(view: StoreView, settings: ProxySettings | undefi
       nodeId: node.id,
       hostname: hostnameOf(node),
       address: node.status.address,
-      problem: problemOf(node) || (old.has(node) ? TOO_OLD : ''),
+      problem: problemOf(node),
       starting: problemOf(node) === STARTING,
     }))
     .sort((a, b) => compareText(a.hostname, b.hostname));
-}
-
-/** The proxy nodes that are not down, and whose workers ignore a route's `responses`. */
-export function findOldProxies(view: StoreView): readonly Node[] {
-  return view.list('node').filter((node) => {
-    const proxy = node.description?.proxy;
-    const isOld = proxy !== undefined && proxy.changesResponses !== true;
-    return isOld && node.status.state !== 'down' && isProxyNode(view.cluster()?.proxy, node);
-  });
 }
 
 function problemOf(node: Node): string {

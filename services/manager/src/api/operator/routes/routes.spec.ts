@@ -177,38 +177,16 @@ describe("a service's routes", () => {
 });
 
 describe('compress and response headers', () => {
-  it('survive a client that writes the routes back without them, and go when a file drops them', async () => {
-    const { deploy, update, routesOf, stored } = cluster();
+  it('go when a file drops them', async () => {
+    const { deploy, routesOf, stored } = cluster();
     await deploy(routes('a.test,hsts,compress,remove-header=Server'));
-    for (const asRead of ['a.test,hsts', 'a.test']) await update('shop_web', routes(asRead));
     expect(routesOf('shop_web')).toEqual(['a.test,hsts=true,compress=true,remove-header=Server']);
-    await expect(update('shop_web', routes('a.test:81,hsts'))).rejects.toThrow('use compress, set-header or');
     await deploy(routes('a.test,hsts'));
     expect(stored('shop_web').spec.routes).toEqual(routes('a.test,hsts').routes);
   });
 
-  it('are refused while a manager would drop them, and for the dashboard', async () => {
-    const { create, enable, store } = cluster();
-    await expect(enable({ dashboard: parseRoute('ui.test,compress').value })).rejects.toThrow('no compress');
-    store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 11 } });
-    await expect(create('a', routes('a.test,compress'))).rejects.toThrow('needs all managers on this version');
-  });
-
-  it('are refused beside an older proxy, and name one that comes later', async () => {
-    const { create, update, enable, getProxy, store } = cluster();
-    const join = (id, abilities) => {
-      const description = { hostname: id, proxy: { problem: '', serving: true, ...abilities } };
-      const object = aNode({ id, status: { state: 'ready', address: '10.0.0.1' }, description });
-      store.seed({ action: 'create', kind: 'node', object });
-    };
-    await enable();
-    join('new', { changesResponses: true });
-    await create('a', routes('a.test,compress'));
-    join('old');
-    await expect(create('b', routes('b.test,compress'))).rejects.toThrow('ignored by the older worker on old');
-    await update('a', routes('a.test:81,compress'));
-    const problems = Object.fromEntries((await getProxy()).nodes.map(({ hostname, problem }) => [hostname, problem]));
-    expect(problems).toMatchObject({ new: '', old: expect.stringContaining('too old') });
+  it('are refused for the dashboard', async () => {
+    await expect(cluster().enable({ dashboard: parseRoute('ui.test,compress').value })).rejects.toThrow('no compress');
   });
 });
 
@@ -237,23 +215,15 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     expect((await getProxy()).settings).toEqual({ ...SETTINGS, dashboard });
   });
 
-  it('survive a client that writes the routes back without them, and go when a file drops them', async () => {
+  it('go when a file or an update drops them', async () => {
     const { deploy, update, routesOf } = cluster();
     await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts,protocol=https'));
-    await update('shop_web', routes('a.test/x:81', 'a.test/x'));
     expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,protocol=https,hsts=true']);
-    await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('the update leaves these fields out');
-    await deploy(routes('a.test/x:81,exact'));
     await deploy(routes('a.test/x:81'));
     expect(routesOf('shop_web')).toEqual(['a.test/x:81']);
-  });
-
-  it('survive such a client while they come from the label', async () => {
-    const { create, update, routesOf } = cluster();
-    const labels = { [ROUTES_LABEL]: 'a.test,exact' };
-    await create('web', { labels });
-    await update('web', { labels, ...routes('a.test') });
-    expect(routesOf('web')).toEqual(['a.test,exact=true']);
+    await update('shop_web', routes('a.test/x:81,hsts'));
+    await update('shop_web', routes('a.test/x:81'));
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81']);
   });
 
   it('give a path to two services, once exactly and once as a prefix', async () => {
@@ -262,13 +232,6 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     await create('shop_b', routes('a.test/x'));
     await expect(create('shop_c', routes('a.test/x$'))).rejects.toThrow('a.test/x$ already leads to service "shop_a"');
     expect(await list()).toMatchObject([{ serviceName: 'shop_b' }, { serviceName: 'shop_a' }]);
-  });
-
-  it('have no check while a manager would drop it', async () => {
-    const { create, store } = cluster();
-    await create('a', routes('a.test,check=/up'));
-    store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 11 } });
-    await expect(create('b', routes('b.test,check=/up'))).rejects.toThrow('upgrade of every manager');
   });
 
   it('allow hsts without TLS only behind a trusted proxy', async () => {

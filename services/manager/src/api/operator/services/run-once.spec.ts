@@ -1,4 +1,3 @@
-import { updateOf } from '@skep/store';
 import { readStackFile } from '@skep/compose';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
@@ -72,23 +71,4 @@ it('replaces no task when only the declaration changes', async () => {
   await world.release({ work: { image: 'app', ...RETRY } });
   await world.release({ work: { image: 'app', ...RETRY, 'x-run-once': true } });
   expect([world.started.length, world.status('shop_work').runsOnce]).toEqual([1, true]);
-});
-
-describe('beside managers of the previous release', () => {
-  const aWorld = () => {
-    const world = new StackWorld();
-    world.store.seed(...updateOf('cluster', { ...world.store.view.cluster(), featureLevel: 11 }).actions);
-    return world;
-  };
-
-  it('stores no declaration that repeats the default', async () => {
-    const world = aWorld();
-    await world.release({ work: { image: 'app', restart: 'no', 'x-run-once': true } });
-    expect([world.service('shop_work').spec.runOnce, world.status('shop_work').runsOnce]).toEqual([undefined, true]);
-  });
-
-  it('refuses any other', async () => {
-    const deploy = aWorld().release({ work: { image: 'app', ...RETRY, 'x-run-once': true } });
-    await expect(deploy).rejects.toThrow('Upgrade them first');
-  });
 });

@@ -8,7 +8,6 @@ import {
   type ResolvedPort,
   resolvePort,
   routesOf,
-  runsOnce,
   validateServiceSpec,
   canHoldPolicy,
   isDefaultPolicy,
@@ -21,12 +20,12 @@ import {
   withStoredSpelling,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { isUpgraded, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../../../state/references.ts';
 import { protectedBy } from '../files/secret-users.ts';
-import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-options.ts';
+import { refuseIneffectiveOptions, withTidiedRoutes } from '../routes/extended-options.ts';
 import { clashesWithProxy } from '../routes/proxy-settings-plan.ts';
 import {
   authoriseRoutes,
@@ -76,7 +75,7 @@ export function prepareSpec(
   if (!isRestored) refuseLostProjectMount(named, stored);
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
-  const spec = withStorableRunOnce(view, normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId)));
+  const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
   refuseWildcardsWithoutZone(view, spec, serviceId);
@@ -130,21 +129,8 @@ function withDeferredPinsAndPolicies(spec: ServiceSpec, stored: ServiceSpec | un
 
 /** Adds what the service has, and the update leaves out. */
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
-  for (const { database, stack, excluded } of isUpgraded(view.cluster()) ? [] : (given.backups?.items ?? [])) {
-    const keys = { 'x-backup: database': database, 'A top-level x-backup': stack, '"x-backup: false"': excluded };
-    const [key] = Object.entries(keys).find(([, value]) => value !== undefined) ?? [];
-    if (key !== undefined) throw new RpcError('failed-precondition', `${key} needs an upgrade of every manager first.`);
-  }
+  const kept = withTidiedRoutes(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored));
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
-}
-
-/** While managers of the previous release remain, which would drop `runOnce`, it may only have its default value. */
-function withStorableRunOnce(view: StoreView, given: ServiceSpec): ServiceSpec {
-  const { runOnce, ...spec } = given;
-  if (runOnce === undefined || isUpgraded(view.cluster())) return given;
-  if (runOnce === runsOnce({ spec }, view.list('service'))) return spec;
-  throw new RpcError('failed-precondition', 'runOnce: some managers are too old to store this. Upgrade them first.');
 }
 
 /** Only Control.RunOneOff writes such a job. */

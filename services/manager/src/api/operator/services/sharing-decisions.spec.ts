@@ -56,8 +56,11 @@ class World extends StackWorld {
       const spec = { ...service.spec, annotations: { ...service.spec.annotations, labels } };
       this.store.seed({ action: 'update', kind: 'service', object: { ...service, spec } });
     }
+    const cluster = this.store.view.cluster();
+    this.store.seed({ action: 'update', kind: 'cluster', object: { ...cluster, featureLevel: 11 } });
     for (const { actions } of computeMigrations(this.store.view)) this.store.seed(...actions);
     expect(computeMigrations(this.store.view)).toEqual([]);
+    this.store.seed({ action: 'update', kind: 'cluster', object: cluster });
     await this.pass(15);
   }
 

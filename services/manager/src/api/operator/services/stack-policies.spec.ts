@@ -1,5 +1,4 @@
 // The top-level x-backup and "x-backup: false" in deploys and rollbacks.
-import { updateOf } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
@@ -58,15 +57,6 @@ describe("a stack's backup policy", () => {
     await world.release({ db: server('pg:17') }, { data: { ...data, 'x-backup': false } });
     await world.rollBack();
     expect(world.service('shop_db').spec.backups.items).toMatchObject([{ excluded: true }]);
-  });
-
-  it.each([
-    [daily, 'A top-level x-backup'],
-    [{ data: { 'x-backup': false } }, '"x-backup: false"'],
-  ])('is refused before the upgrade: %j', async (options, key) => {
-    const world = new StackWorld();
-    world.store.seed(...updateOf('cluster', { ...world.store.view.cluster(), featureLevel: 11 }).actions);
-    await expect(world.release(both, options)).rejects.toThrow(`${key} needs an upgrade`);
   });
 
   it('is validated, and does not replace tasks for the pin of a host path', async () => {

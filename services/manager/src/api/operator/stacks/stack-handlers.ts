@@ -11,7 +11,7 @@ import type {
 import { isStackName, normaliseOrigin, STACK_LABEL } from '@skep/objects';
 import { awaitsRestoredStack, stackRestoreOf } from '@skep/orchestration';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import { isUpgraded, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import {
   computeRestoreSteps,
   type RestoreSteps,
@@ -80,7 +80,7 @@ export function stackHandlers(
         if (newest && isBusy(history, steadyTimeMs(clock))) return { history, busyWith: newest };
         const names = recordPresent(history, hasErrors).map(nameOf);
         const isMixed = history.newest?.state !== 'succeeded' && names.length > 0;
-        const healthy = isMixed && isUpgraded(view.cluster()) && { healthyBefore: { names } };
+        const healthy = isMixed && { healthyBefore: { names } };
         const leased = { ...watch, leasedUntilMs: history.nowMs + LEASE_MS };
         history.add(
           { cause: 'deploy', user: callerNameOf(view, context.caller), watch: leased, ...healthy },

@@ -28,7 +28,7 @@ import { savedPinsOf } from '../../../volumes/backups/policies/stack-volumes.ts'
 import { isRestorable } from '../backups/restore-target.ts';
 import { previewStackBackup } from '../backups/stack-backup-plan.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny, requireUpgraded } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
 import { acceptedOrigin, checkStackName, type StackDependencies } from '../stacks/stack-handlers.ts';
@@ -79,7 +79,7 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
     },
 
     checkImageUpdates: async ({ stack }, context) => {
-      const view = requireUpgraded(await access.read(context), 'A check of images');
+      const view = await access.read(context);
       await checkTags(dependencies, followersFor(view, stack, context), context.signal);
       return list(store.view, followersFor(store.view, stack, context));
     },
@@ -88,7 +88,7 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       const { stack, validateOnly, timeoutMs = ROLLBACK_TIMEOUT_MS } = request;
       checkRequest(request);
       const isScheduled = context.caller.kind === 'internal';
-      const before = requireUpgraded(await access.read(context), 'An upgrade');
+      const before = await access.read(context);
       refuseBusy(before, stack);
       await checkTags(dependencies, findCandidates(before, request, isScheduled).candidates, context.signal);
       const { view } = store;
