@@ -17,14 +17,14 @@ export class Site extends StackWorld {
     const site = new this();
     const object = { ...site.store.view.cluster(), proxy: { enabled: true, constraints: [] } };
     site.store.seed({ action: 'update', kind: 'cluster', object });
-    site.describeProxy({ probesRoutes: true });
+    site.describeProxy({ serving: true });
     await site.release(file, options);
     return site;
   }
 
-  describeProxy(abilities) {
+  describeProxy({ serving }) {
     const node = this.store.view.get('node', anId('wa'));
-    const description = { ...node.description, proxy: { problem: '', serving: true, ...abilities } };
+    const description = { ...node.description, proxy: { problem: '', serving } };
     this.store.seed({ action: 'update', kind: 'node', object: { ...node, description } });
   }
 

@@ -122,8 +122,6 @@ export class SimulatedWorkers {
       kind: 'register',
       description: descriptionOf(node),
       advertiseAddress: addressOf(node),
-      takesNetworkChanges: true,
-      takesSpecSources: true,
       ...(heldAssignments === undefined ? {} : { heldAssignments }),
     });
   }

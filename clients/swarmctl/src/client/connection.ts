@@ -121,7 +121,7 @@ export async function withConnection<T>(
   }
   const socketPath = socketPathOf(address);
   const { callsSocketBeside, LocalChannel } = await import('@skep/adapter-grpc/local');
-  // The calls socket is missing if only the gRPC socket is forwarded or mounted, or under the previous release.
+  // The calls socket is missing if only the gRPC socket is forwarded or mounted.
   const takesCalls = (await connectRefusal(callsSocketBeside(socketPath))) === undefined;
   if (takesCalls) return withChannel(new LocalChannel(socketPath), endpoint, use);
   const refusal = await connectRefusal(socketPath);

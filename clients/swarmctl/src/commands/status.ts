@@ -44,7 +44,7 @@ export function addStatus(program: Command, terminal: Terminal): void {
     const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
     const [listed, managers, { nodes }, services] = await withConnection(endpoint, ({ control, problems }) =>
       Promise.all([
-        problems.listProblems({ newerKinds: true }, READ),
+        problems.listProblems({}, READ),
         control.getManagerStatus({}, READ),
         listNodes(control),
         listServices(control),

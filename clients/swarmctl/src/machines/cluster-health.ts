@@ -21,7 +21,7 @@ export async function readHealth({ control, problems }: Connection): Promise<Clu
     control.getManagerStatus({}, READ),
     listNodes(control),
     listServices(control, { withStates: true }),
-    problems.listProblems({ newerKinds: true }, READ),
+    problems.listProblems({}, READ),
   ]);
   const activities = listed.activities?.items ?? [];
   return { cluster, managers, nodes, services, problems: listed.problems, activities };

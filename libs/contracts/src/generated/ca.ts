@@ -47,8 +47,6 @@ export interface JoiningMachine {
    * key gets the same node, unless that node is already in use.
    */
   readonly joinKey: string;
-  /** Always true. Only managers of 0.4.0 read it. */
-  readonly followsEncryption?: boolean;
   /** The node begins with the availability pause. */
   readonly paused?: boolean;
 }

@@ -64,8 +64,6 @@ export interface Register {
   readonly advertiseAddress: string;
   /** The IPv6 address of the same interface, for published ports. Unset if it has none. */
   readonly ipv6Address?: string;
-  /** Always true. Only managers of 0.4.0 read it. */
-  readonly takesNetworkChanges?: boolean;
   /**
    * The assignments cached from an earlier session, so that any leader can send only what is missing. Unset if unknown,
    * or if there are more than 10,000 tasks.
@@ -75,10 +73,6 @@ export interface Register {
   readonly heldNetworkState?: HeldNetworkState;
   /** The secrets and configs cached from an earlier session. Unset if there are none. */
   readonly heldFiles?: HeldFiles;
-  /** As `takes_network_changes`. */
-  readonly takesAssignmentParts?: boolean;
-  /** As `takes_network_changes`. */
-  readonly takesSpecSources?: boolean;
 }
 
 export interface HeldFiles {
@@ -229,8 +223,6 @@ export interface NodeDirectives {
   readonly knownVolumes?: KnownVolumes;
   /** Confirms that the `planned_stop` of the node's description is stored. */
   readonly plannedStop?: PlannedStop;
-  /** More entries like those of `credentials`. Only managers of 0.4.0 send them. */
-  readonly credentialsByRegistry?: CredentialsByRegistry;
   /** Those of `kept_images` that have a digest and that only a rollback needs. Unset if there are none. */
   readonly formerImages?: FormerImages;
   /** Unset if there are none. */
@@ -254,10 +246,6 @@ export interface FormerImage {
   readonly image: string;
   /** Sent only while the node reports a disk that is filling or full. Never written to disk. */
   readonly credentials?: RegistryCredentials;
-}
-
-export interface CredentialsByRegistry {
-  readonly items: readonly ServiceCredentials[];
 }
 
 export interface KnownVolumes {

@@ -8,10 +8,7 @@ export interface ProblemsMethods {
   readonly listProblems: Rpc<'one-one', ListProblemsRequest, ListProblemsResponse>;
 }
 
-export interface ListProblemsRequest {
-  /** Send true. Without it, managers of 0.4.0 list the kinds after CERTIFICATE under an earlier kind. */
-  readonly newerKinds?: boolean;
-}
+export type ListProblemsRequest = Readonly<Record<never, never>>;
 
 export interface ListProblemsResponse {
   readonly problems: readonly Problem[];

@@ -52,10 +52,7 @@ export interface Route {
   readonly responseTimeoutMs?: number;
   /** How long a WebSocket or a gRPC stream may be silent. Default: 1 h. */
   readonly idleTimeoutMs?: number;
-  /**
-   * Matches `path` alone, or "/" if that is empty, and nothing below it. To take the last `exact`, `hsts` or
-   * `backend_tls` from a service, send false: an update whose routes leave all three out keeps them.
-   */
+  /** Matches `path` alone, or "/" if that is empty, and nothing below it. */
   readonly exact?: boolean;
   /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. */
   readonly hsts?: boolean;
@@ -63,7 +60,7 @@ export interface Route {
   readonly backendTls?: boolean;
   /** The path that the proxy requests from the route's service before and after a release. Default: `path`, or "/". */
   readonly checkPath?: string;
-  /** To take the last one from a service, send it empty: an update whose routes all leave it out keeps it. */
+  /** Unset if the proxy changes nothing. */
   readonly responses?: RouteResponses;
 }
 

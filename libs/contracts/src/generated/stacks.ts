@@ -170,8 +170,6 @@ export interface DeployWatch {
 export interface Release {
   readonly services: readonly ReleasedService[];
   readonly appliedAtMs: number;
-  /** Always false in a new revision, and ignored by the leader. */
-  readonly awaitsClient: boolean;
   /** Its success removes the stack's retiring services. */
   readonly prunes: boolean;
 }

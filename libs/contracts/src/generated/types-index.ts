@@ -356,7 +356,6 @@ export type {
   Balancing,
   ConnectContainer,
   ContainerAttachmentReport,
-  CredentialsByRegistry,
   DescriptionChanged,
   DisconnectContainer,
   DispatcherMethods,

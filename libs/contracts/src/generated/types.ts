@@ -151,8 +151,6 @@ export interface FirstStart {
 
 /** What a worker has seen a task do, where the spec cannot tell. What it has seen once stays. */
 export interface TaskObservations {
-  /** Ignored. Only workers up to 0.4.0 set it. */
-  readonly listens?: boolean;
   /** For a stack's task: the writable bind sources without a pin that are on the node's own disk. */
   readonly dataPaths: readonly string[];
 }
@@ -423,18 +421,8 @@ export interface NodeDescription {
   readonly encryption?: NodeEncryption;
   /** The MTU of the interface that has the node's address. Unset if not reported. */
   readonly underlayMtuBytes?: number;
-  /** Always true. Only managers of 0.4.0 read it. */
-  readonly takesFiles?: boolean;
-  /** As `takes_files`. */
-  readonly resolvesImages?: boolean;
-  /** As `takes_files`. */
-  readonly opensTunnels?: boolean;
   /** The digest of the roots that the worker trusts, as in a join token. Empty if none of them issued its certificate. */
   readonly rootDigest?: string;
-  /** As `takes_files`. */
-  readonly servesApiSockets?: boolean;
-  /** As `takes_files`. */
-  readonly prepullsImages?: boolean;
   /** The reserved range that the worker uses. It must be the cluster's. Unset for the default. */
   readonly reservedRange?: string;
   /** Set by a worker that is about to exit, and kept until it registers again. */
@@ -442,10 +430,6 @@ export interface NodeDescription {
   readonly proxy?: ProxyDescription;
   /** Unset if there are none. */
   readonly silentPaths?: SilentPaths;
-  /** As `takes_files`. */
-  readonly transfersLayers?: boolean;
-  /** As `takes_files`. */
-  readonly mountsProjects?: boolean;
   /** Whether the node stores any sent files. */
   readonly hasProjectFiles?: boolean;
   /** The volumes of its tasks' mounts with `pins_on_write` whose file a container has changed. Unset if there are none. */
@@ -501,15 +485,9 @@ export interface ProxyDescription {
   readonly problem: string;
   /** Whether the node has been told to run a proxy, and has applied its first routes. */
   readonly serving?: boolean;
-  /** Always true. Only managers of 0.4.0 read it. */
-  readonly probesPorts?: boolean;
-  /** As `probes_ports`. */
-  readonly extendedOptions?: boolean;
-  /** As `probes_ports`. */
-  readonly maintenancePages?: boolean;
-  /** The worker takes ProbeRoutes. */
+  /** Always true. Only managers of 0.5.0 read it. */
   readonly probesRoutes?: boolean;
-  /** The worker applies a route's `responses`. */
+  /** As `probes_routes`. */
   readonly changesResponses?: boolean;
 }
 

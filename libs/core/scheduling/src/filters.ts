@@ -1,7 +1,6 @@
 import { compareText } from '@skep/base';
 import type { HostData, Node, Platform, Task } from '@skep/contracts';
 import {
-  asksForApiSocket,
   blockingFaultOf,
   canonicalArchitecture,
   describeHostPaths,
@@ -443,20 +442,15 @@ export function passesAll(filters: readonly Filter[], candidate: Candidate): boo
 /** A cache key that covers all inputs of `nodeFiltersFor`. Tasks with equal keys are eligible for the same nodes. */
 export function nodeDemandsKey({ spec }: Task): string {
   const { constraints = [], platforms = [] } = spec.placement ?? {};
-  const mounts = spec.container.mounts.flatMap(({ source, volume, existingVolume, project }) => {
+  const mounts = spec.container.mounts.flatMap(({ source, volume, existingVolume }) => {
     const driver = volume?.driver ?? '';
-    return existingVolume === true || driver !== '' || project
-      ? [[existingVolume === true ? source : '', driver, project !== undefined]]
-      : [];
+    return existingVolume === true || driver !== '' ? [[existingVolume === true ? source : '', driver]] : [];
   });
   const log = spec.logDriver?.name ?? '';
-  const hasFiles = spec.container.files !== undefined;
-  const hasApiSocket = asksForApiSocket(spec.container);
-  const { isolation } = spec.container;
-  const isPlain = log === '' && !hasFiles && !hasApiSocket && isolation === undefined;
-  return isPlain && constraints.length + platforms.length + mounts.length === 0
+  const runtime = spec.container.isolation?.runtime ?? '';
+  return log === '' && runtime === '' && constraints.length + platforms.length + mounts.length === 0
     ? ''
-    : JSON.stringify([constraints, platforms, mounts, log, hasFiles, hasApiSocket, isolation?.runtime]);
+    : JSON.stringify([constraints, platforms, mounts, log, runtime]);
 }
 
 function nodes(count: number): string {

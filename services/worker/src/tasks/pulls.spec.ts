@@ -54,8 +54,7 @@ describe('a task whose image is to be pulled', () => {
       serviceId: 'service1',
       credentials: { registry, registryAuth: `key of ${registry}` },
     });
-    const credentialsByRegistry = { items: [entry('b.test')] };
-    world.executor?.takeDirectives({ ...aDirective(), credentials: [entry('a.test')], credentialsByRegistry });
+    world.executor?.takeDirectives({ ...aDirective(), credentials: [entry('a.test'), entry('b.test')] });
     const images = ['a.test/web:1', 'b.test/web:1', 'c.test/web:1'];
     for (const image of images) world.engine.registry.add(image);
     await world.assign(...images.map((image, index) => task(`t${index}`, { slot: index + 1 }, { image })));

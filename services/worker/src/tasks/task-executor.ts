@@ -1,13 +1,5 @@
 import { Permits } from '@skep/adapter-system';
-import type {
-  NodeDirectives,
-  NodeFiles,
-  ServiceCredentials,
-  Task,
-  TaskObservations,
-  TaskState,
-  TaskStatus,
-} from '@skep/contracts';
+import type { NodeDirectives, NodeFiles, Task, TaskObservations, TaskState, TaskStatus } from '@skep/contracts';
 import { deepEqual, isTerminal, registryOf, TASK_ID_LABEL, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
@@ -200,9 +192,9 @@ export class TaskExecutor implements Runnable {
 
   /** Replaces the leader's directives: registry credentials, pre-pulls, known volumes and defaults. */
   takeDirectives(directives: NodeDirectives): void {
-    const before = credentialsIn(this.directives);
+    const before = this.directives?.credentials ?? [];
     this.directives = directives;
-    const renewed = credentialsIn(directives).filter((given) => !before.some((known) => deepEqual(known, given)));
+    const renewed = directives.credentials.filter((given) => !before.some((known) => deepEqual(known, given)));
     const serviceIds = new Set(renewed.map(({ serviceId }) => serviceId));
     // Retry at once where a pull may have failed with the old credentials.
     for (const runner of this.runners.values()) if (serviceIds.has(runner.task.serviceId)) runner.retryNow();
@@ -253,7 +245,7 @@ export class TaskExecutor implements Runnable {
   /** For X-Registry-Auth; empty when the service needs none, undefined when the managers have not said yet. */
   private registryAuthOf({ serviceId, image }: ImageNeed): string | undefined {
     if (this.directives === undefined) return undefined;
-    const found = credentialsIn(this.directives).find(
+    const found = this.directives.credentials.find(
       (candidate) => candidate.serviceId === serviceId && candidate.credentials.registry === registryOf(image),
     );
     return found?.credentials.registryAuth ?? '';
@@ -442,8 +434,4 @@ export class TaskExecutor implements Runnable {
 
 function watchesEngine({ spec, desiredState }: Task): boolean {
   return !isTerminal(desiredState) && spec.container.mounts.some(({ source }) => source.endsWith('/docker.sock'));
-}
-
-function credentialsIn(directives: NodeDirectives | undefined): readonly ServiceCredentials[] {
-  return [...(directives?.credentials ?? []), ...(directives?.credentialsByRegistry?.items ?? [])];
 }

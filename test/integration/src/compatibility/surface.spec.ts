@@ -5,6 +5,17 @@ import { readSurface } from './surface.ts';
 
 const KINDS = 'rpc field enum command alias argument flag variable yaml metric label'.split(' ');
 
+/** Fields that neither this build nor the previous release needs. Their numbers are reserved. */
+const REMOVED_FIELDS = `JoiningMachine.follows_encryption ListProblemsRequest.newer_kinds TaskObservations.listens
+  Register.takes_network_changes Register.takes_assignment_parts Register.takes_spec_sources
+  NodeDirectives.credentials_by_registry CredentialsByRegistry.items Release.awaits_client
+  NodeDescription.takes_files NodeDescription.resolves_images NodeDescription.opens_tunnels
+  NodeDescription.serves_api_sockets NodeDescription.prepulls_images NodeDescription.transfers_layers
+  NodeDescription.mounts_projects
+  ProxyDescription.probes_ports ProxyDescription.extended_options ProxyDescription.maintenance_pages`.split(/\s+/);
+
+const isRemoved = (line: string) => REMOVED_FIELDS.some((name) => line.startsWith(`field skep.v1.${name} `));
+
 let offered = new Set<string>();
 beforeAll(async () => {
   offered = new Set(await readSurface(ROOT));
@@ -20,6 +31,8 @@ describe.each(RELEASES)('compared with release $name, this build', (release) => 
   });
 
   it.each(KINDS)('still offers every %s of the release', (kind) => {
-    expect(released.filter((line) => line.startsWith(`${kind} `) && !offered.has(line))).toEqual([]);
+    expect(released.filter((line) => line.startsWith(`${kind} `) && !offered.has(line) && !isRemoved(line))).toEqual(
+      [],
+    );
   });
 });

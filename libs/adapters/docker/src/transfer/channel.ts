@@ -37,14 +37,13 @@ export interface Message {
   readonly fileSet?: FileSet;
   /** With `fileSet`: compare it with a volume. With an ID, the node remembers `forced` for the next task. */
   readonly compare?: { readonly volume: string; readonly forced: readonly string[]; readonly overwriteId: string };
-  /** Here and in `volumeFiles`, the previous release's swarmctl requires the list that is always empty. */
-  readonly unapplied?: Unapplied & { readonly held: readonly [] };
+  readonly unapplied?: Unapplied;
   /** Asks for the `fileSet` with this ID. */
   readonly listSet?: string;
   /** Asks for the `volumeFiles` of this volume. */
   readonly listVolume?: string;
   /** `given` has the paths that the project has put there. */
-  readonly volumeFiles?: { readonly given: readonly string[]; readonly written: readonly [] };
+  readonly volumeFiles?: { readonly given: readonly string[] };
   /** Asks for the keys of the node's sets. With `keep`, it may delete the others. */
   readonly inventory?: { readonly keep?: readonly string[] };
   readonly held?: readonly string[];

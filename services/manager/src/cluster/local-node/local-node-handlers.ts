@@ -175,7 +175,6 @@ class NodeSetup {
       machine: {
         networks: this.networksWith(addresses.advertiseAddress),
         joinKey: await stateDirectory.joinKey(),
-        followsEncryption: true,
         ...(request.paused && { paused: true }),
       },
       tokens: { parse: parseJoinToken, rootDigest },

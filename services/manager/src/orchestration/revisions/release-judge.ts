@@ -27,7 +27,6 @@ export class ReleaseJudge {
     const release = newest?.watch?.release ?? {
       services: services.map(asWritten),
       appliedAtMs,
-      awaitsClient: false,
       prunes: false,
     };
     const fixed = retiring.find((one) => historyOf(one).sinceAtMs > release.appliedAtMs && !hasUndoneUpdate(one));

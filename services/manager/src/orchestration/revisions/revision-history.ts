@@ -169,7 +169,7 @@ export class RevisionHistory {
 
   releaseOf(services: readonly ReleasedService[], prunes = false): { readonly release?: Release } {
     if (services.length > RELEASED_SERVICES_MAX) return {};
-    return { release: { services, appliedAtMs: this.nowMs, awaitsClient: false, prunes } };
+    return { release: { services, appliedAtMs: this.nowMs, prunes } };
   }
 
   add(

@@ -40,16 +40,16 @@ describe('a site without visitors', () => {
   });
 
   it.each([200, 302, 401, 404, 0])('passes with status %d, as early as without a probe', async (status) => {
-    const secondsOf = async (abilities) => {
+    const secondsOf = async (proxy) => {
       const site = Object.assign(await aQuietSite(behind(1)), { statusOf: () => status });
-      site.describeProxy(abilities);
+      site.describeProxy(proxy);
       await site.release(behind(2), { seconds: 0 });
       for (let seconds = 0; seconds < 20; seconds += 1, await site.pass(1)) {
         if (site.revisions[0].state === 'succeeded') return seconds;
       }
       throw new Error('It has not succeeded.');
     };
-    expect(await secondsOf({ probesRoutes: true })).toBe(await secondsOf({}));
+    expect(await secondsOf({ serving: true })).toBe(await secondsOf({ serving: false }));
   });
 
   it('is asked once before and once after, for the path of its check, and not for a redirect', async () => {
@@ -66,11 +66,11 @@ describe('a site without visitors', () => {
   });
 
   it.each([
-    ['allows any share of errors', { probesRoutes: true }, updating({ 'x-max-error-ratio': 1 })],
-    ['has only proxies that cannot probe', {}, {}],
-  ])('passes if it %s', async (_, abilities, more) => {
+    ['allows any share of errors', { serving: true }, updating({ 'x-max-error-ratio': 1 })],
+    ['has no proxy that serves yet', { serving: false }, {}],
+  ])('passes if it %s', async (_, proxy, more) => {
     const site = await aQuietSite(behind(1));
-    site.describeProxy(abilities);
+    site.describeProxy(proxy);
     await site.release(behind(500, more));
     expect(site.history.at(-1)).toBe('deploy succeeded');
   });

@@ -137,8 +137,8 @@ export class RouteChecks {
   private findNodeId(): string | undefined {
     const { view } = this.parts.store;
     const able = view.list('node').filter((node) => {
-      const { serving, probesRoutes } = node.description?.proxy ?? {};
-      return serving && probesRoutes && node.status.state === 'ready' && isProxyNode(view.cluster()?.proxy, node);
+      const isServing = node.description?.proxy?.serving === true;
+      return isServing && node.status.state === 'ready' && isProxyNode(view.cluster()?.proxy, node);
     });
     return (able.find((node) => proxyProblemOf(node) === '') ?? able[0])?.id;
   }

@@ -227,7 +227,6 @@ export class Membership {
       machine: {
         networks,
         joinKey: await state.joinKey(),
-        followsEncryption: true,
         ...(request.paused && { paused: true }),
       },
       tokens,

@@ -190,9 +190,6 @@ describe('a session', () => {
         description,
         advertiseAddress: '10.0.0.5',
         ipv6Address: 'fd00::5',
-        takesNetworkChanges: true,
-        takesAssignmentParts: true,
-        takesSpecSources: true,
       },
     ]);
     world.stream().say(registered());

@@ -320,13 +320,7 @@ export class Session {
   private async write(): Promise<void> {
     const { clock, reporter } = this.parts;
     this.marks.push(this.parts.contact.mark());
-    await this.stream.write({
-      kind: 'register',
-      ...this.registration,
-      takesNetworkChanges: true,
-      takesAssignmentParts: true,
-      takesSpecSources: true,
-    });
+    await this.stream.write({ kind: 'register', ...this.registration });
     while (!this.over.signal.aborted) {
       if (this.registered) await this.writeDue();
       const nowMs = clock.monotonicMs();

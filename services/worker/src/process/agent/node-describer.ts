@@ -89,7 +89,7 @@ export class NodeDescriber {
       genericResources.length === 0
         ? description.resources
         : { ...description.resources, generic: { items: genericResources } };
-    return { ...description, resources, takesFiles: true, ...(hostname === '' ? {} : { hostname }) };
+    return { ...description, resources, ...(hostname === '' ? {} : { hostname }) };
   }
 }
 

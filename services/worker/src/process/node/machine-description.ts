@@ -36,13 +36,6 @@ export function machineDescriber(parts: {
     const { description: encryption } = network.encryption;
     return {
       routes,
-      // Managers of 0.4.0 give a node no work that needs one of these abilities unless it reports it.
-      resolvesImages: true,
-      opensTunnels: true,
-      servesApiSockets: true,
-      prepullsImages: true,
-      transfersLayers: true,
-      mountsProjects: true,
       skepVersion: VERSION,
       bootId,
       rebootRequired: existsSync(REBOOT_REQUIRED_PATH),
@@ -50,9 +43,7 @@ export function machineDescriber(parts: {
       proxy: {
         problem: '',
         ...network.proxy?.description,
-        probesPorts: true,
-        extendedOptions: true,
-        maintenancePages: true,
+        // Without these, managers of 0.5.0 ask the node for no probes, and refuse a route's `responses`.
         probesRoutes: true,
         changesResponses: true,
       },

@@ -6,7 +6,7 @@ import { PATHS_TABLE } from '../render/render-counters.ts';
 /** A line must fit into HAProxy's buffer of 16 KiB, and the command for one entry has about 60 bytes. */
 const ENTRIES_PER_LINE = 200;
 
-/** The table as HAProxy lists it. It has no entries if an older release has configured the process. */
+/** The table as HAProxy lists it. */
 export function readWorkedPaths(socketPath: string): Promise<string> {
   return ask(socketPath, `show table ${PATHS_TABLE}`);
 }

@@ -28,8 +28,6 @@ export async function askBusySlots(
   const busy = new Set<string>();
   for (const section of pools.length > POOL_QUESTIONS_MAX ? ['-1'] : pools.flatMap(sectionsOf)) {
     const answer = await ask(`show stat ${section} 4 -1`);
-    // A process that Skep 0.3.0 or earlier has configured has no twins.
-    if (section !== poolOf(section) && answer.startsWith('No such proxy')) continue;
     for (const { pxname, svname, scur, status } of parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])) {
       if (scur !== '0' || !status.startsWith('MAINT')) busy.add(`${poolOf(pxname)}/${svname}`);
     }

@@ -10,7 +10,6 @@ import {
   type ContainerInspection,
   EngineError,
   type RpcClient,
-  RpcError,
 } from '@skep/ports';
 import { writtenVolumes } from '../local-volumes/local-volumes.ts';
 import { hasFilesAt, imageIdOf, inspectImage } from './image-files.ts';
@@ -104,8 +103,6 @@ export async function fetchKeptVolumes(
       client.fetchAnonymousVolumes({ taskId: task.id, volumes, imageId }, { signal, deadlineMs: COPY_MS_MAX }),
     )
     .catch((cause: unknown) => {
-      // The managers are of the previous release.
-      if (cause instanceof RpcError && cause.code === 'unimplemented') return;
       const problem = `cannot copy the previous task's anonymous volumes: ${messageOf(cause)}`;
       throw new EngineError('failed', problem, 'temporary', { cause });
     });

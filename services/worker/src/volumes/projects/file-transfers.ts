@@ -47,14 +47,14 @@ async function serve(
   const signal = AbortSignal.any([channel.signal, timeoutSignal(COMPARE_MS_MAX)]);
   if (listVolume !== undefined) {
     const given = await volumes.list({ stack, volume: listVolume }, signal);
-    return given ? { volumeFiles: { given, written: [] } } : {};
+    return given ? { volumeFiles: { given } } : {};
   }
   const problem = set ? findSetProblem(set) : 'the list of files is missing';
   if (!set || problem !== undefined) throw new Error(problem);
   if (compare) {
     const unapplied = await volumes.compare({ ...compare, stack, set }, signal);
     if (unapplied && compare.overwriteId) await store.grant({ ...compare, stack }, compare.forced.map(String));
-    return unapplied ? { unapplied: { ...unapplied, held: [] } } : {};
+    return unapplied ? { unapplied } : {};
   }
   const loadedId = await store.add(stack, set, async (lacking) => {
     await channel.write({ want: lacking.map(({ digest }) => digest) });

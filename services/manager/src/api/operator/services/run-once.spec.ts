@@ -1,5 +1,5 @@
 import { readStackFile } from '@skep/compose';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 
 const RETRY = { restart: 'on-failure' };
