@@ -6,13 +6,16 @@ import { SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 const PASSWORD_FILE = 'lab:$2b$05$abcdefghijklmnopqrstuuL/Ej5MNdcjasz4Sr7bjTMIxZn.WGpgG\n';
 
 /** Starts two registries with the same images on a host of the lab, and returns their addresses. */
-export async function startRegistries(host: LabHost): Promise<{ readonly open: string; readonly locked: string }> {
+export async function startRegistries(
+  host: LabHost,
+  listenAddress: string = host.address,
+): Promise<{ readonly open: string; readonly locked: string }> {
   await ensureDebianPackages(['docker-registry']);
   const directory = `${host.directory}/registry`;
   mkdirSync(directory, { recursive: true });
   writeFileSync(`${directory}/passwords`, PASSWORD_FILE);
   const start = async (name: string, port: number, more: string): Promise<string> => {
-    const address = `${host.address}:${port}`;
+    const address = `${listenAddress}:${port}`;
     const storage = `storage: { filesystem: { rootdirectory: ${directory}/data } }`;
     writeFileSync(`${directory}/${name}.yml`, `version: 0.1\n${storage}\nhttp: { addr: '${address}' }\n${more}\n`);
     await host.spawn(['docker-registry', 'serve', `${directory}/${name}.yml`], { what: name });

@@ -56,6 +56,12 @@ export const RELEASES: readonly Release[] = [
     featureLevel: 11,
     build: [COMPILE, BUNDLE],
   },
+  {
+    name: '3d53a10b',
+    commit: '3d53a10b426b820ee4224c622ca656f18c4696dd',
+    featureLevel: 12,
+    build: [COMPILE, BUNDLE],
+  },
 ];
 
 /** The only release that a running cluster can be upgraded from. */

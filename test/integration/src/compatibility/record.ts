@@ -3,12 +3,16 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
+import { startRegistries } from '../image-registry.ts';
 import { ADDRESSES, clockBehindBy, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
 import { CONTEXT_LEVEL, createContext } from './recorded-context.ts';
 import { COPIES_LEVEL, createCopies, describeCopies, saveCopies } from './recorded-copies.ts';
+import { createDatabase, DATABASE_LEVEL, describeDatabase } from './recorded-database.ts';
+import { createImport, describeImport, IMPORT_LEVEL } from './recorded-import.ts';
 import { createProject, describeProject, PROJECT_LEVEL } from './recorded-project.ts';
 import { createSeries, measureEarlierStep, SERIES_LEVEL } from './recorded-series.ts';
 import { createStack, describeStack, REPOSITORY, STACK_LEVEL } from './recorded-stack.ts';
+import { createUpgrade, describeUpgrade, REGISTRY_HOST, UPGRADE_LEVEL } from './recorded-upgrade.ts';
 import { createUser, swarmctlOfUser, USER_LEVEL } from './recorded-user.ts';
 import { buildRelease, recordingsOf, RELEASES } from '@skep/testing/releases';
 import { readSurface } from './surface.ts';
@@ -25,6 +29,9 @@ const hasContext = release.featureLevel >= CONTEXT_LEVEL;
 const hasUser = release.featureLevel >= USER_LEVEL;
 const hasProject = release.featureLevel >= PROJECT_LEVEL;
 const hasSeries = release.featureLevel >= SERIES_LEVEL;
+const hasDatabase = release.featureLevel >= DATABASE_LEVEL;
+const hasUpgrade = release.featureLevel >= UPGRADE_LEVEL;
+const hasImport = release.featureLevel >= IMPORT_LEVEL;
 
 /**
  * The recorded certificates must be valid whenever the tests run: from two years before the recording until 17 years
@@ -52,11 +59,18 @@ async function formCluster(cluster: RecordedCluster): Promise<void> {
 async function recordState(cluster: RecordedCluster): Promise<void> {
   const { manager, worker } = cluster;
   const swarmctl = cluster.swarmctlOn(manager);
+  const asUser = swarmctlOfUser(cluster, `${RECORDED}/swarmctl-of-user`);
   await formCluster(cluster);
   if (hasContext) await createContext(cluster, `${RECORDED}/swarmctl`);
   if (hasStack) await createStack(cluster);
   if (hasCopies) await createCopies(cluster);
-  if (hasProject) await createProject(cluster, swarmctlOfUser(cluster, `${RECORDED}/swarmctl-of-user`));
+  if (hasProject) await createProject(cluster, asUser);
+  if (hasDatabase) await createDatabase(cluster);
+  if (hasUpgrade) {
+    const { open: registry } = await startRegistries(worker.host, REGISTRY_HOST);
+    await createUpgrade(cluster, registry);
+    if (hasImport) await createImport(cluster, asUser, registry);
+  }
   await createWorkload(swarmctl, manager);
   await swarmctl('cluster', 'backup', `${RECORDED}/cluster.backup`);
   const expected = {
@@ -68,6 +82,9 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
       volumes: await saveCopies(cluster, `${RECORDED}/volumes.tar.gz`),
     }),
     ...(hasProject && { project: await describeProject(swarmctl) }),
+    ...(hasDatabase && { database: await describeDatabase(swarmctl) }),
+    ...(hasUpgrade && { upgrade: await describeUpgrade(cluster) }),
+    ...(hasImport && { import: await describeImport(swarmctl) }),
     ...(hasSeries && { series: await createSeries(cluster) }),
   };
   writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);

@@ -3,6 +3,7 @@ import { RpcChannel } from '@skep/adapter-grpc';
 import type { Cluster, ContainersMethods, Service, VolumeCopyRecord, VolumePin } from '@skep/contracts';
 import { eventually, mustRunCommand } from '@skep/testing';
 import type { RecordedCluster } from './recorded-cluster.ts';
+import { IMPORTED } from './recorded-import.ts';
 import { PROJECT } from './recorded-project.ts';
 import { ROW } from './recorded-stack.ts';
 import { json, TIMEOUT_MS } from './workload.ts';
@@ -79,11 +80,11 @@ export async function volumesDirectory({ worker }: RecordedCluster): Promise<str
   return `${(await worker.host.engine.json<{ DockerRootDir: string }>('GET', '/info')).DockerRootDir}/volumes`;
 }
 
-/** Writes the copies to `archive`, with their stamps, and the pinned volumes of the stack PROJECT. */
+/** Writes the copies to `archive`, with their stamps, and the pinned volumes of the stacks PROJECT and IMPORTED. */
 export async function saveCopies(cluster: RecordedCluster, archive: string): Promise<readonly EngineVolume[]> {
   const names = [
     ...(await copiesOf(cluster, VOLUME)).map(({ name }) => name),
-    ...(await listPins(cluster)).filter(({ stack }) => stack === PROJECT).map(({ id }) => id),
+    ...(await listPins(cluster)).filter(({ stack }) => stack === PROJECT || stack === IMPORTED).map(({ id }) => id),
   ];
   await mustRunCommand(['tar', '-czf', archive, '-C', await volumesDirectory(cluster), ...names]);
   const { Volumes } = await cluster.worker.host.engine.json<{ Volumes: EngineVolume[] }>('GET', '/volumes');

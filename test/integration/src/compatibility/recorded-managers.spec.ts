@@ -4,6 +4,8 @@ import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { CURRENT_RELEASE, eventually } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster, unpackState } from './recorded-cluster.ts';
+import { describeImport, IMPORT_LEVEL } from './recorded-import.ts';
+import { describeUpgrade, UPGRADE_LEVEL } from './recorded-upgrade.ts';
 import { recordingsOf, RELEASES } from '@skep/testing/releases';
 import { describeNodes, describeWorkload, TIMEOUT_MS } from './workload.ts';
 
@@ -28,11 +30,17 @@ describe.each(RELEASES)('from release $name, a manager', (release) => {
   const RECORDED = recordingsOf(release);
   const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8'));
 
+  async function expectRecordedObjects() {
+    expect(await describeWorkload(swarmctl)).toMatchObject(expected.workload);
+    if (release.featureLevel >= UPGRADE_LEVEL) expect(await describeUpgrade(cluster)).toMatchObject(expected.upgrade);
+    if (release.featureLevel >= IMPORT_LEVEL) expect(await describeImport(swarmctl)).toMatchObject(expected.import);
+  }
+
   it('opens the state directory', async () => {
     await unpackState(release, cluster.manager);
     await cluster.manager.start();
     await untilCurrentLevel();
-    expect(await describeWorkload(swarmctl)).toMatchObject(expected.workload);
+    await expectRecordedObjects();
     expect(await describeNodes(swarmctl)).toMatchObject(expected.nodes);
   });
 
@@ -41,7 +49,7 @@ describe.each(RELEASES)('from release $name, a manager', (release) => {
     await cluster.manager.start();
     await swarmctl('cluster', 'restore', '--yes', '--advertise-addr', ADDRESSES.m1, `${RECORDED}/cluster.backup`);
     await untilCurrentLevel();
-    expect(await describeWorkload(swarmctl)).toMatchObject(expected.workload);
+    await expectRecordedObjects();
     // A restore replaces the managers.
     const worker = expected.nodes.find(({ spec }) => spec.role === 'worker');
     expect((await describeNodes(swarmctl)).find(({ id }) => id === worker.id)).toMatchObject(worker);

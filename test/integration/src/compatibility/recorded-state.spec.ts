@@ -7,10 +7,12 @@ import {
   CURRENT_RELEASE,
   eventually,
   mustRunCommand,
+  needsPrograms,
   releasedProgram,
   VirtualClock,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { postgresProgram } from '../databases/postgres-image.ts';
 import { expectIntact } from '../losses.ts';
 import {
   ADDRESSES,
@@ -22,6 +24,25 @@ import {
 import { CONTEXT, CONTEXT_LEVEL, createLaptop, SSH_ACCOUNT } from './recorded-context.ts';
 import { COPIES_LEVEL, describeCopies, loadCopies, REPLACED_ROW, VOLUME, volumesDirectory } from './recorded-copies.ts';
 import {
+  DATABASE_LEVEL,
+  describeDatabase,
+  installPostgres,
+  PAGE,
+  POSTGRES_MAJOR,
+  sql,
+  UPLOAD,
+  WIKI,
+} from './recorded-database.ts';
+import {
+  describeImport,
+  IMPORT_LEVEL,
+  IMPORTED,
+  LATER_ENTRY,
+  loadOldProject,
+  OLD_CONTAINER,
+  oldFolderOf,
+} from './recorded-import.ts';
+import {
   describeProject,
   EDITED,
   installBusybox,
@@ -32,6 +53,7 @@ import {
 } from './recorded-project.ts';
 import { readSeries, SERIES_LEVEL } from './recorded-series.ts';
 import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
+import { describeUpgrade, UPGRADE_LEVEL } from './recorded-upgrade.ts';
 import { swarmctlOfUser, USER, USER_LEVEL } from './recorded-user.ts';
 import { recordingsOf, RELEASES } from '@skep/testing/releases';
 import {
@@ -48,6 +70,7 @@ import {
 const HOUR_MS = 60 * 60_000;
 /** From this feature level on, a pin stores its backup policy and its last restore. */
 const PIN_RECORDS_LEVEL = 11;
+const POSTGRES = await postgresProgram(POSTGRES_MAJOR);
 
 let cluster: RecordedCluster;
 const swarmctl = (...args: string[]) => cluster.swarmctlOn(cluster.manager)(...args);
@@ -291,6 +314,50 @@ describe.each(RELEASES)('release $name', (release) => {
         await asUser()('stack', 'deploy', '--no-resolve-image', '-c', file, PROJECT);
         expect(await read('/conf/untouched.ini')).toBe('sent again\n');
         expectIntact("the container's edit", await read('/conf/edited.ini'), EDITED);
+      });
+    });
+
+  if (release.featureLevel >= DATABASE_LEVEL)
+    describe('a stack that the release backed up', needsPrograms({ postgres: POSTGRES }), () => {
+      beforeAll(() => installPostgres(cluster));
+
+      it('has its backup, with a dump and the files of another volume', async () => {
+        expect(expected.database.backups).toMatchObject([{ revision: 1, parts: [{}, {}] }]);
+        expect(await describeDatabase(swarmctl)).toMatchObject(expected.database);
+      });
+
+      // The engine is new, and has neither volume.
+      it("gets its files, the recipe's dump and its revision back", async () => {
+        await swarmctl('stack', 'restore', '--yes', WIKI);
+        expectIntact('the table', await sql(swarmctl, 'table pages'), `${PAGE}\n`);
+        expectIntact('the file', await swarmctl('exec', 'wiki_app.1', 'cat', '/uploads/file'), UPLOAD);
+        expect(await swarmctl('exec', 'wiki_app.1', 'sh', '-c', 'echo $EDITION')).toBe('first\n');
+      });
+    });
+
+  if (release.featureLevel >= UPGRADE_LEVEL)
+    describe('a stack that the release upgraded', () => {
+      it('has its upgrade, and the newer image that a later check found', async () => {
+        expect(expected.upgrade.latest).toMatchObject({ outcome: 'succeeded', revision: 2 });
+        expect(expected.upgrade.outdated).toMatchObject([{ service: 'feed_web', sinceAtMs: expect.any(Number) }]);
+        expect(await describeUpgrade(cluster)).toMatchObject(expected.upgrade);
+      });
+    });
+
+  if (release.featureLevel >= IMPORT_LEVEL)
+    describe('a project that the release imported from Compose', () => {
+      it('has its record and its revisions', async () => {
+        expect(await describeImport(swarmctl)).toMatchObject(expected.import);
+      });
+
+      it("goes back to its old container, with the stack's writes and its restart policy", async () => {
+        await loadOldProject(cluster);
+        await asUser()('import', 'compose', '--undo', '--with-data', '--yes', IMPORTED);
+        expectIntact('the entry', readFileSync(`${oldFolderOf(cluster)}/entries/later`, 'utf8'), LATER_ENTRY);
+        expect(await cluster.worker.host.engine.inspect(OLD_CONTAINER)).toMatchObject({
+          State: { Running: true },
+          HostConfig: { RestartPolicy: { Name: 'always' } },
+        });
       });
     });
 
