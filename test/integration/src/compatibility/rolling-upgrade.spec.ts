@@ -164,6 +164,17 @@ describe(`a rolling upgrade from ${PREVIOUS_RELEASE.name}`, await needsHistory(P
     expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
   });
 
+  it("lets the new swarmctl take a route's last switch away under old managers", async () => {
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    const route = 'a.test:80,tls=internal';
+    await swarmctl('service', 'create', '--name', 'site', '--replicas', '0', '--route', `${route},hsts`, 'skep/web:1');
+    expect(await swarmctl('service', 'inspect', 'site')).toContain('hsts');
+    await swarmctl('service', 'update', '--route-add', route, 'site');
+    const [{ spec }] = JSON.parse(await swarmctl('service', 'inspect', '--format', 'json', 'site'));
+    expect(spec.routes.items).toEqual([expect.not.objectContaining({ hsts: true })]);
+    await swarmctl('service', 'rm', 'site');
+  });
+
   it('takes writes under an old leader, through new followers and with a new worker', async () => {
     last = await fixture.leader();
     const followers = await fixture.followers();
