@@ -1,9 +1,14 @@
+import { type EntryData, Parser } from 'tar';
 import { CliError } from '../cli/cli-error.ts';
 
 const BLOCK_BYTES = 512;
 /** A PAX header has a long name, and the file's extended attributes. */
-const EXTENSION_BYTES_MAX = 4 * 1024 * 1024;
-const KINDS: Readonly<Record<string, TarEntry['kind']>> = { '0': 'file', '2': 'symlink', '5': 'directory' };
+const HEADER_BYTES_MAX = 4 * 1024 * 1024;
+const KINDS: Readonly<Record<string, TarEntry['kind']>> = {
+  File: 'file',
+  SymbolicLink: 'symlink',
+  Directory: 'directory',
+};
 
 /** Names need not be UTF-8, so they are Latin-1 here, with one character for each byte. */
 export interface TarEntry {
@@ -16,35 +21,26 @@ export interface TarEntry {
   readonly contents: AsyncIterable<Uint8Array>;
 }
 
-/** Reads a ustar or PAX archive, as restic writes them, and its input to the end. Throws CliError if it is damaged. */
+/** An entry with its header blocks, a part of its contents, or the end of those. */
+type Part = { readonly entry: EntryData; readonly headers: readonly Uint8Array[] } | Uint8Array | 'end';
+
+/** Reads an archive, and its input to the end, where a source reports its failure. Throws CliError if it is damaged. */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry> {
-  const input = new ByteReader(chunks);
-  let extension: ReadonlyMap<string, string> = new Map();
-  for (;;) {
-    const header = await input.read(BLOCK_BYTES);
-    if (header.every((byte) => byte === 0)) return await input.drain();
-    const sum = header.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 0x20 : byte), 0);
-    if (sum !== numberAt(header, 148, 8)) throw damaged();
-    const type = textAt(header, 156, 1) || '0';
-    const sizeBytes = Number(extension.get('size') ?? numberAt(header, 124, 12));
-    if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw damaged();
-    const end = input.position + Math.ceil(sizeBytes / BLOCK_BYTES) * BLOCK_BYTES;
-    if (type === 'x') {
-      if (sizeBytes > EXTENSION_BYTES_MAX) throw damaged();
-      extension = parseExtension((await input.read(sizeBytes)).toString('latin1'));
-    } else {
-      const prefix = textAt(header, 345, 155);
-      yield {
-        kind: KINDS[type] ?? 'special',
-        name: extension.get('path') ?? `${prefix && `${prefix}/`}${textAt(header, 0, 100)}`,
-        linkTarget: extension.get('linkpath') ?? textAt(header, 157, 100),
-        mode: numberAt(header, 100, 8),
-        modifiedAtMs: (Number(extension.get('mtime') ?? numberAt(header, 136, 12)) || 0) * 1000,
-        contents: input.stream(sizeBytes),
-      };
-      extension = new Map();
-    }
-    await input.skip(end - input.position);
+  const parts = partsOf(chunks);
+  async function* contents(): AsyncGenerator<Uint8Array> {
+    for (let part = await parts.next(); part.value instanceof Uint8Array; part = await parts.next()) yield part.value;
+  }
+  for await (const part of parts) {
+    if (part === 'end' || part instanceof Uint8Array) continue;
+    const { entry, headers } = part;
+    yield {
+      kind: KINDS[entry.type] ?? 'special',
+      name: exactName(entry.path, 'path', headers),
+      linkTarget: exactName(entry.linkpath ?? '', 'linkpath', headers),
+      mode: entry.mode ?? 0,
+      modifiedAtMs: entry.mtime?.getTime() ?? 0,
+      contents: contents(),
+    };
   }
 }
 
@@ -55,66 +51,57 @@ export function damaged(): CliError {
   );
 }
 
-/** Each record is "LENGTH KEY=VALUE\n", where the length counts the whole record. */
-function parseExtension(text: string): ReadonlyMap<string, string> {
-  const values = new Map<string, string>();
-  for (let at = 0; at < text.length; ) {
-    const length = Number(/^\d+/.exec(text.slice(at, at + 10))?.[0] ?? 0);
-    const [, key, value = ''] = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(at, at + length)) ?? [];
-    if (key === undefined) throw damaged();
-    values.set(key, value);
-    at += length;
-  }
-  return values;
-}
-
-function textAt(header: Buffer, start: number, length: number): string {
-  return header.toString('latin1', start, start + length).split('\0')[0] ?? '';
-}
-
-function numberAt(header: Buffer, start: number, length: number): number {
-  return Number(`0o0${textAt(header, start, length).trim()}`);
-}
-
-class ByteReader {
-  position = 0;
-  private held: Uint8Array = new Uint8Array();
-  private readonly chunks: AsyncIterator<Uint8Array>;
-
-  constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.chunks = chunks[Symbol.asyncIterator]();
-  }
-
-  async *stream(sizeBytes: number): AsyncGenerator<Uint8Array> {
-    const end = this.position + sizeBytes;
-    while (this.position < end) yield await this.take(end - this.position);
-  }
-
-  async read(sizeBytes: number): Promise<Buffer> {
-    const parts: Uint8Array[] = [];
-    for await (const part of this.stream(sizeBytes)) parts.push(part);
-    return Buffer.concat(parts);
-  }
-
-  async skip(sizeBytes: number): Promise<void> {
-    const end = this.position + sizeBytes;
-    while (this.position < end) await this.take(end - this.position);
-  }
-
-  /** Reads the rest of the input, because its source reports a failure only at the end. */
-  async drain(): Promise<void> {
-    while ((await this.chunks.next()).done !== true);
-  }
-
-  private async take(bytesMax: number): Promise<Uint8Array> {
-    if (this.held.length === 0) {
-      const next = await this.chunks.next();
-      if (next.done === true) throw damaged();
-      this.held = next.value;
+async function* partsOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Part, undefined> {
+  // Not `strict`, which would also refuse the archive of an empty directory, with this code.
+  const onwarn = (code: string): void => {
+    if (code !== 'TAR_BAD_ARCHIVE') throw damaged();
+  };
+  const parser = new Parser({ maxMetaEntrySize: HEADER_BYTES_MAX, onwarn });
+  let [headers, headerBytes, isComplete] = [[] as Uint8Array[], 0, false];
+  for await (const chunk of chunks) {
+    // Headers are pushed block by block, so that those of each entry are known.
+    for (let at = 0; at < chunk.length && !isComplete; ) {
+      const { bodyRemain } = parser;
+      const piece = chunk.subarray(at, at + (bodyRemain || BLOCK_BYTES - (headerBytes % BLOCK_BYTES)));
+      at += piece.length;
+      if (bodyRemain === 0) {
+        headers.push(piece);
+        headerBytes += piece.length;
+        if (headerBytes > HEADER_BYTES_MAX) throw damaged();
+      }
+      parser.push(piece);
+      for (let event = nextOf(parser); event !== undefined; event = nextOf(parser)) {
+        if (event.type === 'end') isComplete = true;
+        else if (event.type !== 'entry') yield event.type === 'body' ? event.data : 'end';
+        else {
+          yield { entry: event.entry, headers };
+          if (event.entry.ignore) yield 'end';
+          [headers, headerBytes] = [[], 0];
+        }
+      }
     }
-    const part = this.held.subarray(0, bytesMax);
-    this.held = this.held.subarray(part.length);
-    this.position += part.length;
-    return part;
   }
+  if (!isComplete) throw damaged();
+}
+
+function nextOf(parser: Parser): ReturnType<Parser['next']> {
+  try {
+    return parser.next();
+  } catch {
+    throw damaged();
+  }
+}
+
+/**
+ * The parser replaces the bytes of a name that are not UTF-8, which would rename files and merge their names. Such a
+ * name is taken from its PAX record, "LENGTH KEY=VALUE\n", where restic and Docker put every name that is not ASCII.
+ */
+function exactName(decoded: string, key: 'path' | 'linkpath', headers: readonly Uint8Array[]): string {
+  if (!decoded.includes('\ufffd')) return Buffer.from(decoded).toString('latin1');
+  const text = Buffer.concat(headers).toString('latin1');
+  for (const { 0: start, 1: length, index } of text.matchAll(new RegExp(`(\\d{1,7}) ${key}=`, 'g'))) {
+    const name = text.slice(index + start.length, index + Number(length) - 1);
+    if (Buffer.from(name, 'latin1').toString() === decoded) return name;
+  }
+  throw damaged();
 }
