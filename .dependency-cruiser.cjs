@@ -117,8 +117,8 @@ module.exports = {
       comment: 'The core decides; it does no I/O and knows no framework (docs/internals/architecture.md).',
       severity: 'error',
       from: { path: '^libs/core/', pathNot: '\\.spec\\.ts$' },
-      // Cron patterns and time zones are arithmetic, and the library that reads them is told every time.
-      to: { dependencyTypes: ['core', 'npm', 'npm-dev'], pathNot: '(^|/)node_modules/croner/' },
+      // Addresses, cron patterns and time zones are arithmetic, and the library for cron is told every time.
+      to: { dependencyTypes: ['core', 'npm', 'npm-dev'], pathNot: '(^|/)node_modules/(croner|ipaddr\\.js)/' },
     },
     {
       name: 'raft-knows-nobody',

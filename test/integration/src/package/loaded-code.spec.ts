@@ -29,11 +29,11 @@ describe('swarmctl', () => {
     return { packages: found(/.*node_modules\/((?:@[^/]+\/)?[^/]+)/), commands: found(/\/commands\/(.+)\.js$/) };
   }
 
-  const PACKAGES = ['commander', 'croner', 'pbf'];
+  const PACKAGES = ['commander', 'croner', 'ipaddr.js', 'pbf'];
 
   it('loads neither gRPC nor any cluster command for its help', async () => {
     expect(await loadedBy(['--help'])).toEqual({
-      packages: ['commander', 'croner'],
+      packages: ['commander', 'croner', 'ipaddr.js'],
       commands: ['completion', 'version'],
     });
   });

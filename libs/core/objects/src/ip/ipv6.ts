@@ -1,3 +1,4 @@
+import ipaddr from 'ipaddr.js';
 import { isIpv6 } from './network-address.ts';
 
 /**
@@ -20,25 +21,15 @@ const GROUP_MASK = 0xffffn;
 /** Reads "fd00::7". Undefined when the text is not an address. */
 export function parseIpv6(text: string): bigint | undefined {
   if (!isIpv6(text)) return undefined;
-  const [before = [], tail] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
-  const after = tail ?? [];
-  const zeros = Array.from({ length: tail === undefined ? 0 : GROUP_COUNT - before.length - after.length }, () => '0');
-  return [...before, ...zeros, ...after].reduce((value, group) => (value << GROUP_BITS) | BigInt(`0x${group}`), 0n);
+  return ipaddr.IPv6.parse(text).parts.reduce((value, group) => (value << GROUP_BITS) | BigInt(group), 0n);
 }
 
 /** Writes an address as "fd00::7": lower case, the longest run of two or more zero groups, the first of equals, cut. */
 export function formatIpv6(address: bigint): string {
   const groups = Array.from({ length: GROUP_COUNT }, (_, index) => {
-    return ((address >> (GROUP_BITS * BigInt(GROUP_COUNT - 1 - index))) & GROUP_MASK).toString(16);
+    return Number((address >> (GROUP_BITS * BigInt(GROUP_COUNT - 1 - index))) & GROUP_MASK);
   });
-  let best = { start: 0, length: 1 };
-  let start = 0;
-  groups.forEach((group, index) => {
-    if (group !== '0') start = index + 1;
-    else if (index + 1 - start > best.length) best = { start, length: index + 1 - start };
-  });
-  if (best.length < 2) return groups.join(':');
-  return `${groups.slice(0, best.start).join(':')}::${groups.slice(best.start + best.length).join(':')}`;
+  return new ipaddr.IPv6(groups).toRFC5952String();
 }
 
 /** Reads "fd00::/64"; bits beyond the prefix are dropped. Undefined when the text is not a range. */

@@ -1,6 +1,7 @@
 import type { NetworkSpec } from '@skep/contracts';
 import { checkIpv6Config } from './ipv6-config-check.ts';
-import { isIpv4 } from '../ip/network-address.ts';
+import { subnetEnd } from '../ip/ipv4.ts';
+import { parseCidr } from '../ip/network-address.ts';
 import { PREDEFINED_NETWORKS } from '../networks/predefined-network.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels, checkNetworkName } from './text-check.ts';
@@ -62,7 +63,7 @@ function checkAddresses(list: ProblemList, spec: NetworkSpec): void {
   const subnet = spec.subnet === undefined ? undefined : parseCidr(spec.subnet);
   if (spec.subnet !== undefined) {
     const wanted = `an IPv4 network in CIDR format with a prefix length from ${low} to ${high}, such as 10.64.0.0/20`;
-    const isOk = subnet !== undefined && subnet.prefix >= low && subnet.prefix <= high;
+    const isOk = subnet !== undefined && subnet.prefixLength >= low && subnet.prefixLength <= high;
     list.check(isOk, 'subnet', spec.subnet, wanted);
     if (isOk) list.check(subnet.isBase, 'subnet', spec.subnet, 'a network address with no host bits set');
   }
@@ -70,7 +71,7 @@ function checkAddresses(list: ProblemList, spec: NetworkSpec): void {
     const gateway = parseCidr(`${spec.gateway}/32`);
     list.check(subnet !== undefined, 'gateway', spec.gateway, 'a subnet to be set as well');
     if (subnet !== undefined) {
-      const isInside = gateway !== undefined && gateway.first > subnet.first && gateway.last < subnet.last;
+      const isInside = gateway !== undefined && gateway.base > subnet.base && subnetEnd(gateway) < subnetEnd(subnet);
       list.check(isInside, 'gateway', spec.gateway, `a host address in ${spec.subnet ?? ''}`);
     }
   }
@@ -78,7 +79,7 @@ function checkAddresses(list: ProblemList, spec: NetworkSpec): void {
   const range = parseCidr(spec.ipRange);
   list.check(subnet !== undefined, 'ipRange', spec.ipRange, 'a subnet to be set as well');
   if (subnet === undefined) return;
-  const isInside = range?.isBase === true && range.first >= subnet.first && range.last <= subnet.last;
+  const isInside = range?.isBase === true && range.base >= subnet.base && subnetEnd(range) <= subnetEnd(subnet);
   list.check(isInside, 'ipRange', spec.ipRange, `a network in CIDR format within ${spec.subnet ?? ''}`);
 }
 
@@ -97,23 +98,4 @@ function checkDriverOptions(list: ProblemList, spec: NetworkSpec): void {
   const isWord = encrypted === undefined || ENCRYPTED_VALUES.includes(encrypted);
   list.check(isWord, 'driverOptions.encrypted', encrypted, 'true, false, or an empty value for true');
   if (given !== undefined) list.check(spec.attachable, 'driverOptions.node-addresses', given, 'an attachable network');
-}
-
-interface Range {
-  readonly first: number;
-  readonly last: number;
-  readonly prefix: number;
-  /** Without bits beyond the prefix. */
-  readonly isBase: boolean;
-}
-
-function parseCidr(text: string): Range | undefined {
-  const [address = '', prefixText = '', ...rest] = text.split('/');
-  if (!isIpv4(address) || !/^[0-9]{1,2}$/.test(prefixText) || rest.length > 0) return undefined;
-  const prefix = Number(prefixText);
-  if (prefix > 32) return undefined;
-  const value = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-  const size = 2 ** (32 - prefix);
-  const first = value - (value % size);
-  return { first, last: first + size - 1, prefix, isBase: first === value };
 }

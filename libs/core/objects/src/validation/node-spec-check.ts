@@ -1,6 +1,6 @@
 import type { ClusterSpec, ImageCollection, NodeSpec } from '@skep/contracts';
 import { parseIpv6Range } from '../ip/ipv6.ts';
-import { isIpv4 } from '../ip/network-address.ts';
+import { parseCidr } from '../ip/network-address.ts';
 import { checkRebalance } from '../cluster/rebalance.ts';
 import { checkLogDriver } from './security-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
@@ -82,12 +82,11 @@ function checkAddressPools(list: ProblemList, spec: ClusterSpec): void {
   list.check(spec.addressPools.length > 0, 'addressPools', undefined, 'at least one network in CIDR format');
   list.integer('subnetPrefixLength', spec.subnetPrefixLength, { low: 8, high: 29 });
   spec.addressPools.forEach((pool, index) => {
-    const [address = '', prefix = '', ...rest] = pool.split('/');
-    const isCidr = isIpv4(address) && /^[0-9]{1,2}$/.test(prefix) && Number(prefix) <= 32 && rest.length === 0;
-    list.check(isCidr, `addressPools[${index}]`, pool, 'an IPv4 network in CIDR format');
-    if (!isCidr) return;
+    const range = parseCidr(pool);
+    list.check(range !== undefined, `addressPools[${index}]`, pool, 'an IPv4 network in CIDR format');
+    if (range === undefined) return;
     const wanted = `a prefix length of at most ${spec.subnetPrefixLength}, which is that of the pool's subnets`;
-    list.check(Number(prefix) <= spec.subnetPrefixLength, `addressPools[${index}]`, pool, wanted);
+    list.check(range.prefixLength <= spec.subnetPrefixLength, `addressPools[${index}]`, pool, wanted);
   });
   spec.ipv6AddressPools.forEach((pool, index) => {
     const range = parseIpv6Range(pool);
