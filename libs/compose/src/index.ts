@@ -1,7 +1,6 @@
 export type { DesiredFile } from './file-document.ts';
 export { findComposeFiles, readProjectName } from './load/find-project.ts';
 export { type ReadServices, readServiceFiles } from './service-files.ts';
-export { type FileEntry, sentConfigOf } from './stack/sent-files.ts';
 export type { StackBuild } from './stack/stack-build.ts';
 export { type ReadStack, readStackFile } from './stack/stack-file.ts';
 export { SECTION_SCHEMAS, stackSchema } from './stack/stack-schema.ts';

@@ -1,5 +1,5 @@
-import { accessSync, closeSync, constants, lstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
-import type { FileEntry, SourceBytes } from '@skep/compose';
+import { closeSync, openSync, readSync } from 'node:fs';
+import type { SourceBytes } from '@skep/compose';
 import { FILE_BYTES_MAX } from '@skep/compose/values';
 import { CliError } from '../cli/cli-error.ts';
 import type { Terminal } from '../cli/terminal.ts';
@@ -22,15 +22,6 @@ export function readBytes(path: string): Uint8Array {
   } finally {
     closeSync(file);
   }
-}
-
-/** What is at a path. Throws if it cannot be read. */
-export function inspectPath(path: string, { followsLink }: { readonly followsLink: boolean }): FileEntry {
-  const stats = followsLink ? statSync(path) : lstatSync(path);
-  if (stats.isDirectory()) return { kind: 'directory', names: readdirSync(path) };
-  if (!stats.isFile()) return { kind: stats.isSymbolicLink() ? 'link' : 'special' };
-  accessSync(path, constants.R_OK);
-  return { kind: 'file', bytes: stats.size, mode: stats.mode };
 }
 
 /** Reads a YAML file, or standard input for `-`. `verb` names the action in the error message. */

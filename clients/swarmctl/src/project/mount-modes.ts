@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { HostMount } from '@skep/compose';
 import type { HostPathFinding } from '@skep/contracts';
 import { isSystemPath, pathWithin, PROJECT_PATH_LABEL } from '@skep/objects';
+import { runsAsConfigs } from './config-mounts.ts';
 import type { MountPlan } from './mount-plan.ts';
 import { existingRoots } from './volume-roots.ts';
 
@@ -44,15 +45,23 @@ function ownHostPath(plan: MountPlan, use: HostMount): string | undefined {
   )?.driverOptions['device'];
 }
 
+interface ModeFacts {
+  readonly isOnNode: boolean;
+  readonly findings: readonly HostPathFinding[];
+  /** From --send-files. */
+  readonly sendsFiles: boolean;
+}
+
 /** Splits the mounts. Those of `hostPaths` have their path on the nodes as `source`. */
 export function chooseModes(
   plan: MountPlan,
   mounts: readonly HostMount[],
-  { isOnNode, findings }: { readonly isOnNode: boolean; readonly findings: readonly HostPathFinding[] },
+  { isOnNode, findings, sendsFiles }: ModeFacts,
 ): Record<'hostPaths' | 'projectFiles', readonly HostMount[]> {
   const former = formerHostPaths(plan, mounts);
   const roots = existingRoots(plan);
   const workers = plan.facts.nodes.filter(({ description }) => description?.engine.version);
+  const asConfigs = mounts.filter((use) => runsAsConfigs(plan, use));
   const [hostPaths, projectFiles]: [HostMount[], HostMount[]] = [[], []];
   for (const use of mounts) {
     const source = former.get(use);
@@ -70,10 +79,14 @@ export function chooseModes(
     );
     const isOfProject =
       plan.runningMounts().some(({ type, project }) => type === 'volume' && project?.path === use.path) ||
+      asConfigs.some((one) => one.path === use.path) ||
       roots.some((root) => pathWithin(root.source, use.source) !== undefined);
     // On a node, a new checkout's read-only files are the release, but data stays where it is.
     const isWritten = mounts.some((one) => !one.readOnly && pathWithin(one.source, use.source) !== undefined);
-    if (source !== undefined && (hasRun || !isNowhere) && (!isOnNode || isWritten)) {
+    // The flag never puts a copy of the project in the place of data that a service writes.
+    const isAskedFor = sendsFiles && use.path.startsWith('.') && !isWritten;
+    if (isAskedFor || asConfigs.includes(use)) projectFiles.push(use);
+    else if (source !== undefined && (hasRun || !isNowhere) && (!isOnNode || isWritten)) {
       hostPaths.push({ ...use, source });
       if (!isOnNode || source !== use.source)
         plan.warnOnce(

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { compareText, messageOf } from '@skep/base';
 import type { HostMount } from '@skep/compose';
 import { pathWithin } from '@skep/objects';
+import { checkReplacedConfigs } from './config-mounts.ts';
 import type { MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
 import { assignRoots, existingRoots, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
@@ -22,6 +23,8 @@ export async function planProjectFiles(
   for (const use of mounts) await disk.check(use.source, !use.readOnly).catch(refuse(use));
   if (plan.problems.length > earlier) return;
   const own = await assignRoots(plan, disk, mounts);
+  for (const use of own) checkReplacedConfigs(plan, disk, use);
+  if (plan.problems.length > earlier) return;
   const roots = [
     ...new Map(
       [...existingRoots(plan), ...own.flatMap(({ root }) => root ?? [])].map((one) => [one.source, one]),

@@ -73,7 +73,7 @@ function portablePathOf(source: string, mount: SourceNode | undefined, inputs: S
 }
 
 /** Whether a bind mount's source was written relative to a Compose file. */
-export function hasRelativeSource(mount: SourceNode | undefined): boolean {
+function hasRelativeSource(mount: SourceNode | undefined): boolean {
   const source = sourceNodeOf(mount);
   return source !== undefined && (source.isRebased === true || !/^(\/|~|\{\{|$)/.test(source.text.trim()));
 }

@@ -13,7 +13,6 @@ import type { DesiredService, ReadServices } from '../service-files.ts';
 import type { Finding, MappingNode, SourceNode } from '../source/source-node.ts';
 import { isNull, mappingNode } from '../source/tree.ts';
 import { normaliseService } from './normalise-service.ts';
-import { type InspectPath, SentFiles } from './sent-files.ts';
 import { StackInputs } from './stack-inputs.ts';
 import type { ServiceEntry } from './service-networks.ts';
 import { withoutBuildSecrets } from './build-secrets.ts';
@@ -43,10 +42,6 @@ import { present } from '../values/parsed.ts';
 export interface StackOptions extends LoadOptions {
   /** The stack's name, which prefixes the names of its objects. */
   readonly stack: string;
-  /** If given, bind mounts with a relative source become configs. */
-  readonly sendFiles?: InspectPath | undefined;
-  /** Limits `sendFiles` to these mounts. */
-  readonly sentMounts?: readonly Pick<HostMount, 'service' | 'target'>[] | undefined;
 }
 
 type StackObjects = Omit<Extract<ReadServices, { kind: 'services' }>, 'warnings'> & {
@@ -94,9 +89,8 @@ const RESOURCE_CHECKS = {
 export function readStackFile(files: readonly SourceBytes[], options: StackOptions): ReadStack {
   const project = loadProject(files, options);
   if ('problems' in project) return { kind: 'problems', lines: findingLines(project.problems) };
-  const sent = new SentFiles(options.stack, project.directory, options.sendFiles);
-  const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes), sent);
-  const objects = reading.read(options.sentMounts);
+  const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes));
+  const objects = reading.read();
   const { problems, warnings } = reading.findings;
   const used = project.variables.all;
   if (problems.length > 0) return { kind: 'problems', lines: findingLines(withUnsetVariables(problems, used)) };
@@ -119,17 +113,15 @@ class StackReading {
   private readonly root: MappingNode;
   private readonly stack: string;
   private readonly inputs: StackInputs;
-  private readonly sent: SentFiles;
 
-  constructor(root: MappingNode, stack: string, inputs: StackInputs, sent: SentFiles) {
+  constructor(root: MappingNode, stack: string, inputs: StackInputs) {
     this.root = root;
     this.stack = stack;
     this.inputs = inputs;
-    this.sent = sent;
   }
 
   /** The result is valid only if there are no problems. */
-  read(sentMounts: StackOptions['sentMounts']): StackObjects {
+  read(): StackObjects {
     const { stack, inputs } = this;
     const top = withOnlyStackBackup(withoutTemplates(this.root, this.report()), this.report());
     const { 'x-backup': backup, 'x-upgrade': upgrade } = this.report().acceptShape(checkTopLevel(top)) ?? {};
@@ -139,13 +131,10 @@ class StackReading {
     const networks = this.readResources('networks');
     const volumes = this.readResources('volumes');
     const secrets = this.readResources('secrets');
-    const ownConfigs = this.readResources('configs');
+    const configs = this.readResources('configs');
     const serviceNames = this.nameServices();
     const nameOf = (key: string): string => serviceNames.get(key)?.name ?? key;
-    const entries = this.readServices(
-      (key, target) => sentMounts?.some((one) => one.service === nameOf(key) && one.target === target) ?? true,
-    );
-    const configs = new Map([...ownConfigs, ...this.sent.configs]);
+    const entries = this.readServices();
     const names: StackNames = {
       stack,
       services: serviceNames,
@@ -261,23 +250,13 @@ class StackReading {
   }
 
   /** The services that have a valid shape, by key. */
-  private readServices(isSent: (key: string, target: string) => boolean): ReadonlyMap<string, ServiceEntry> {
+  private readServices(): ReadonlyMap<string, ServiceEntry> {
     return new Map(
       this.definitions('services').flatMap(([key, node]) => {
         const report = this.report('services', key);
         const given = report.acceptShape(checkService(node));
         if (given === undefined) return [];
-        return [
-          [
-            key,
-            {
-              report,
-              service: this.sent.apply(normaliseService(given, this.inputs, report), report, (target) =>
-                isSent(key, target),
-              ),
-            },
-          ],
-        ];
+        return [[key, { report, service: normaliseService(given, this.inputs, report) }]];
       }),
     );
   }

@@ -37,7 +37,6 @@ export {
 } from './services/container-files.ts';
 export {
   TEMPLATE_DRIVER,
-  FILE_BYTES_MAX,
   validateConfigSpec,
   validateFileAnnotations,
   validateSecretSpec,

@@ -25,7 +25,7 @@ import { refuse, section } from '../../import/plan-text.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { NotConverged } from '../../wait/not-converged.ts';
 import { readProgressFlags } from '../../wait/wait.ts';
-import { addComposeFlags, type ComposeFlags, readStack, type StackInput } from '../stack/stack-input.ts';
+import { addComposeFlags, addSendFlag, type ComposeFlags, readStack, type StackInput } from '../stack/stack-input.ts';
 import { findProjectName } from '../stack/stack-project.ts';
 import type { RequestFlags } from '../stack/stack-request.ts';
 import { printUrls } from '../stack/stack-urls.ts';
@@ -60,7 +60,7 @@ export function addImportCompose(parent: Command, terminal: Terminal): void {
     .command('compose')
     .description('Turn a project that runs under Docker Compose on a node into a stack, with its data')
     .argument('[project]', "The project's name, which the stack gets; by default that of the current directory");
-  addComposeFlags(command)
+  addSendFlag(addComposeFlags(command))
     .option('--plan', 'Show what would be done, and change nothing (dry run)')
     .option('--accept-differences', 'Go on although the running project differs from your copy')
     .option('--undo', 'Remove the stack, and start the old containers again')

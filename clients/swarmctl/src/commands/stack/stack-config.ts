@@ -16,8 +16,7 @@ export function addStackConfig(parent: Command, terminal: Terminal): void {
   addComposeFlags(command).addHelpText('after', EXAMPLES);
   command.action(async (given: string | undefined, flags: ComposeFlags) => {
     const stack = given ?? (flags.composeFile === undefined ? undefined : 'stack');
-    const input = await readStack(stack, flags, terminal, 'read');
-    const { config } = flags.sendFiles === true ? await input.withConfigs(input.hostMounts) : input;
+    const { config } = await readStack(stack, flags, terminal, 'read');
     await printComposeFile(terminal, config);
   });
 }

@@ -1,9 +1,9 @@
-import type { HostMount, ReadStack } from '@skep/compose';
+import type { ReadStack } from '@skep/compose';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { inspectPath, readBytes } from '../../client/source-files.ts';
+import { readBytes } from '../../client/source-files.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { type DefinedState, toDesiredState } from '../apply/apply.ts';
 import type { Verb } from '../apply/deploy-shell.ts';
@@ -17,7 +17,6 @@ const NO_FILE = 'No compose.yaml or docker-compose.yml was found in this directo
 
 export interface ComposeFlags extends ProjectFlags {
   readonly profile?: readonly string[];
-  readonly sendFiles?: boolean;
 }
 
 /** What a stack's Compose files define. */
@@ -29,8 +28,6 @@ export interface StackInput
   readonly envFiles: readonly string[];
   /** For further warnings about the files. */
   readonly onWarning: Warn;
-  /** The stack with these bind mounts as configs, if their sources are relative. */
-  readonly withConfigs: (mounts: readonly HostMount[]) => Promise<StackInput>;
 }
 
 export function addComposeFlags(command: Command): Command {
@@ -42,17 +39,18 @@ export function addComposeFlags(command: Command): Command {
       ),
     )
     .addOption(repeatable('--env-file <file>', 'File of variables to read instead of .env'))
-    .addOption(repeatable('--profile <name>', 'Also include the services of this profile'))
-    .option('--send-files', 'Deliver read-only bind mounts with a relative source as configs');
+    .addOption(repeatable('--profile <name>', 'Also include the services of this profile'));
+}
+
+export function addSendFlag(command: Command): Command {
+  return command.option('--send-files', 'Send the read-only mounts with a relative source, even when run on a node');
 }
 
 /** For the commands that ask the cluster what a mount becomes. */
 export function addMountFlags(command: Command): Command {
-  return command
-    .option('--no-send-files', 'Replace the configs of an earlier --send-files with ordinary mounts')
-    .addOption(
-      repeatable('--overwrite <path>', "Apply all of the project's edits at this path, over what containers wrote"),
-    );
+  return addSendFlag(command).addOption(
+    repeatable('--overwrite <path>', "Apply all of the project's edits at this path, over what containers wrote"),
+  );
 }
 
 /** Reads and merges the files, and prints their notes and warnings. Throws CliError `usage` listing every problem. */
@@ -76,19 +74,13 @@ export async function readStack(
     printLine(terminal.err, `using ${files.map(({ name }) => name).join(' and ')} for stack ${stack}`);
   }
   const { readStackFile } = await import('@skep/compose');
-  const said = new Set<string>();
-  const isNews = (line: string): boolean => !said.has(line) && Boolean(said.add(line));
-  const withConfigs = async (sentMounts: readonly HostMount[]): Promise<StackInput> => {
-    const options = { stack, environment, envFiles, profiles: flags.profile ?? [], readBytes };
-    const read = readStackFile(files, { ...options, sendFiles: inspectPath, sentMounts });
-    const { notes, warnings, standing } = read.kind === 'services' ? read : { notes: [], warnings: [] };
-    for (const note of [...project.notes, ...notes].filter(isNews)) printLine(terminal.err, note);
-    for (const line of warnings.filter(isNews)) onWarning(line, standing?.get(line));
-    const defined = await toDesiredState(read, verb);
-    const { builds, config, hostMounts, folders, variables } = read as Extract<ReadStack, { kind: 'services' }>;
-    return { stack, builds, config, hostMounts, folders, variables, defined, envFiles, onWarning, withConfigs };
-  };
-  return withConfigs([]);
+  const read = readStackFile(files, { stack, environment, envFiles, profiles: flags.profile ?? [], readBytes });
+  const { notes, warnings, standing } = read.kind === 'services' ? read : { notes: [], warnings: [] };
+  for (const note of new Set([...project.notes, ...notes])) printLine(terminal.err, note);
+  for (const line of new Set(warnings)) onWarning(line, standing?.get(line));
+  const defined = await toDesiredState(read, verb);
+  const { builds, config, hostMounts, folders, variables } = read as Extract<ReadStack, { kind: 'services' }>;
+  return { stack, builds, config, hostMounts, folders, variables, defined, envFiles, onWarning };
 }
 
 /** The given name, or else that of the Compose project in or above the working directory. */

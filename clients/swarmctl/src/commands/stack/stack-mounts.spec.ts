@@ -168,6 +168,92 @@ describe("a project's paths", () => {
   });
 });
 
+describe('--send-files', () => {
+  const files = { 'a.conf': 'a', 'site/index.html': 'i', 'data/in/a': 'a', '../certs/a': 'a' };
+  const [address, flags] = ['unix:///m', { sendFiles: true }];
+  const kindsOf = ({ mounts }) => mounts.map(({ type, source }) => (source === '' ? 'sent' : type));
+
+  it('sends read-only paths from a node as from a laptop, and later deploys need no flag', async () => {
+    const services = { a: ['./a.conf:/a:ro', './site:/s:ro'] };
+    expect(kindsOf(await plan(services, files, { address }))).toEqual(['bind', 'bind']);
+    const after = await plan(services, files, { address, flags });
+    expect(after.shown).toEqual(['sent a.conf /a', 'sent /s']);
+    expect((await plan(services, files)).specs).toEqual(after.specs);
+    expect((await plan(services, files, { address, after })).specs).toEqual(after.specs);
+  });
+
+  it.each([address, 'ssh://n1'])('replaces host paths, but no data and no absolute path, on %s', async (address) => {
+    const services = { a: ['./site:/s:ro', './data:/d', './data/in:/i:ro', '~/certs:/c:ro', '/srv/x:/x:ro'] };
+    const after = { specs: (await plan(services, files)).givenSpecs };
+    const planned = await plan(services, files, { address, flags, after });
+    expect(kindsOf(planned)).toEqual(['sent', 'bind', 'bind', 'bind', 'bind']);
+  });
+});
+
+describe.each(['unix:///m', 'ssh://n1'])('on %s, the configs that 0.5.0 made of mounts', (address) => {
+  const LONG = 'a-very-long-name-of-a-configuration-file-of-the-proxy.conf';
+  // The names that 0.5.0 gave to the files below. Those with a suffix are later versions.
+  const CONFIGS = {
+    '/a': 'shop_a.conf-1d1276d9.v2',
+    '/s/css/a.css': 'shop_a.css-7e094c14',
+    '/long': 'shop_a-very-long-name-of-a-configuration-file-of-fd1df2a0.v12',
+    '/i/a': 'shop_a-261bc8a3',
+  };
+  const files = { 'a.conf': 'a', 'site/css/a.css': 'c', [LONG]: 'l', 'data/in/a': 'a' };
+  const services = { a: ['./a.conf:/a:ro', './site:/s:ro', `./${LONG}:/long:ro`] };
+
+  async function stored(names = CONFIGS) {
+    const [spec] = (await plan({ a: [] })).specs;
+    const configs = Object.entries(names).map(([target, name]) => ({ source: 'id', name, target, uid: 0, gid: 0 }));
+    const container = { ...spec.task.container, files: { secrets: [], configs } };
+    return { specs: [{ ...spec, task: { ...spec.task, container } }] };
+  }
+
+  it("become the project's files in a plain deploy, and stay so", async () => {
+    const after = await plan(services, files, { address, after: await stored() });
+    expect([after.refusal, after.shown]).toEqual(['', ['sent a.conf /a', 'sent /s', `sent ${LONG} /long`]]);
+    expect(after.specs).toEqual((await plan(services, files)).specs);
+    expect(after.said.match(/\S+ was sent as configs.*?\./g)).toEqual([
+      './site was sent as configs, and now hides what the image has in /s.',
+    ]);
+    const next = await plan(services, files, { address, after });
+    expect(next.specs).toEqual(after.specs);
+    expect(next.said).not.toContain('configs');
+  });
+
+  it('are replaced in a renamed service, and the same path is sent to a new one', async () => {
+    const renamed = { b: ['./site:/s:ro'], c: ['./site:/other:ro'] };
+    expect((await plan(renamed, files, { address, after: await stored() })).shown).toEqual(['sent /s', 'sent /other']);
+  });
+
+  it('do not give way to a folder that the stack once used on a node', async () => {
+    const labels = { 'com.skep.path': './site' };
+    const volumes = [{ name: 'old', stack: 'shop', nodeId: 'n2', labels, driverOptions: { device: '/old/site' } }];
+    const options = { address, volumes, disks: { '/old/site': ['missing', 'folder'] }, after: await stored() };
+    expect((await plan({ a: ['./site:/s:ro'] }, files, options)).shown).toEqual(['sent /s']);
+  });
+
+  it('are not replaced with an empty folder by a checkout that lacks the files', async () => {
+    const { refusal } = await plan({ a: ['./site:/s:ro'] }, {}, { address, after: await stored() });
+    expect(refusal).toContain('cannot send ./site: it does not exist');
+  });
+
+  it('give way to the volume of a writable folder around them, with a warning', async () => {
+    const writer = { b: ['./data:/d'] };
+    const after = { specs: [...(await stored()).specs, ...(await plan(writer, files)).specs] };
+    const { shown, said } = await plan({ a: ['./data/in:/i:ro'], ...writer }, files, { address, after });
+    expect(shown).toEqual(['shop_data in /i', 'shop_data /d']);
+    expect(said).toContain('./data/in was sent as configs, and now shows the volume of ./data.');
+  });
+
+  it("are told apart from the file's own configs", async () => {
+    const after = await stored({ '/s/css/a.css': 'shop_a.css' });
+    const { mounts, said } = await plan({ a: ['./site:/s:ro'] }, files, { address, after });
+    expect(mounts[0].type).toBe(address === 'ssh://n1' ? 'volume' : 'bind');
+    expect(said).not.toContain('configs');
+  });
+});
+
 describe('a host path', () => {
   const on = (node) => ({
     volumes: ['/srv/db:/d'],

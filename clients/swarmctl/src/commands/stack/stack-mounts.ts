@@ -1,10 +1,8 @@
 // Decides what a stack's bind mounts become, from the project's folder and the cluster. See decision 43.
-import path from 'node:path';
-import { type HostMount, sentConfigOf } from '@skep/compose';
 import type { HostPathFinding } from '@skep/contracts';
 import { DeployError, type Problem } from '@skep/deploy';
 import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
-import { isCheckablePath, isSystemPath, pathWithin } from '@skep/objects';
+import { isCheckablePath, isSystemPath } from '@skep/objects';
 import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -17,8 +15,6 @@ import { ProjectDisk } from '../../project/project-disk.ts';
 import { planProjectFiles } from '../../project/project-files.ts';
 import type { StackInput } from './stack-input.ts';
 import { describeFiles } from '../../project/project-use.ts';
-
-const STABLE_NAME_LENGTH = 48;
 
 export interface MountFlags {
   readonly sendFiles?: boolean;
@@ -42,25 +38,23 @@ export interface MountedStack {
 
 export async function planMounts(
   connection: Connection,
-  given: StackInput,
+  input: StackInput,
   flags: MountFlags,
   terminal: Terminal,
 ): Promise<MountedStack> {
-  const cluster = await readCluster(connection, given.stack);
+  const cluster = await readCluster(connection, input.stack);
   const isOnNode = !isRemote(connection.address);
-  const asConfigs = given.hostMounts.filter((use) =>
-    flags.sendFiles === undefined
-      ? runsAsConfigs(given, cluster.running, use)
-      : flags.sendFiles && (use.readOnly || isOnNode),
-  );
-  const input = asConfigs.length === 0 ? given : await given.withConfigs(asConfigs);
   const { stack, folders, hostMounts, defined } = input;
   const specs = new Map(defined.services.map(({ spec }) => [spec.annotations.name, spec]));
   const withSteps = defined.services.flatMap(({ spec, preStart }) => (preStart ? spec.annotations.name : []));
   const plan = new MountPlan({ ...cluster, stack, folders, specs, withSteps });
   const onNodes = hostMounts.filter((use) => isOnNode || use.path === use.source).map(({ source }) => source);
   const findings = await inspect(connection, [...onNodes, ...formerHostPaths(plan, hostMounts).values()]);
-  const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, { isOnNode, findings });
+  const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, {
+    isOnNode,
+    findings,
+    sendsFiles: flags.sendFiles === true,
+  });
   const disk = new ProjectDisk(folders);
   await planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
   if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
@@ -112,22 +106,6 @@ async function readCluster(
     volumePins.listLocalVolumes({ names: [], withSizes: false }, READ),
   ]);
   return { running, nodes, tasks, volumes };
-}
-
-/** Whether the stack has the mount from a deploy with --send-files. */
-function runsAsConfigs({ stack, folders }: StackInput, running: MountFacts['running'], use: HostMount): boolean {
-  const own = running.get(use.service);
-  const configs = (own ? [own] : [...running.values()]).flatMap(({ task }) => task.container.files?.configs ?? []);
-  return configs.some(({ name, target }) => {
-    const inner = use.readOnly ? pathWithin(use.target, target) : undefined;
-    // A later version of the config has a suffix, for which its name may have been cut.
-    return (
-      inner !== undefined &&
-      name.startsWith(
-        sentConfigOf(stack, folders.project, path.join(use.source, inner)).name.slice(0, STABLE_NAME_LENGTH),
-      )
-    );
-  });
 }
 
 /** What the nodes have at these paths. Empty for users other than admins, who may not add a bind mount anyway. */

@@ -107,7 +107,6 @@ function adapt(input: StackInput, project: ComposeProject, images: ReadonlyMap<s
     ...input,
     defined: { ...input.defined, services },
     builds: input.builds.filter(({ service }) => !images.has(service)),
-    withConfigs: async (mounts) => adapt(await input.withConfigs(mounts), project, images),
   };
 }
 
