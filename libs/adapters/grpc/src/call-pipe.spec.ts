@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
 import { NodeCredentials } from './credentials.ts';
-import { CALLS_OUTSTANDING_MAX } from './limits.ts';
+import { CALLS_OUTSTANDING_MAX, KEEPALIVE_PERIOD_MS } from './limits.ts';
 
 const pki = await createPki();
 const fixture = new RpcFixture(pki);
@@ -156,12 +156,19 @@ describe('calls on a shared stream', () => {
       seen.open();
       await gone.opened;
     });
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     const held = ask('held');
     await seen.opened;
-    await Promise.all([server.stop(0), expect(held).rejects.toMatchObject({ code: 'unavailable' })]);
+    const ended = Promise.all([server.stop(0), expect(held).rejects.toMatchObject({ code: 'unavailable' })]);
+    // No ping is ever sent, so only the server can end the connection.
+    await vi.advanceTimersByTimeAsync(KEEPALIVE_PERIOD_MS / 2);
+    await ended;
     await gone.opened;
     await server.listenTls({ address, credentials });
-    await expect.poll(() => ask('next').catch(() => undefined)).toBe('next');
+    const askLater = () => vi.advanceTimersByTimeAsync(200).then(() => ask('next'));
+    await expect.poll(() => askLater().catch(() => undefined)).toBe('next');
+    vi.useRealTimers();
   });
 
   it('come to their end when the server stops, while new ones are refused', async () => {

@@ -240,12 +240,24 @@ class GrpcListener implements RpcListener {
     await this.calls?.close();
     // A connection to an address that the machine has lost never confirms its end.
     await waitAtMost(finished, CLOSE_TIMEOUT_MS);
+    destroySessions(this.server);
     await this.placement?.remove();
   }
 
   private abortAll(running: ReadonlySet<RunningCall>, reason: RpcError): void {
     for (const call of [...running]) call.controller.abort(reason);
   }
+}
+
+/**
+ * Without channelz, `forceShutdown` knows of no connections. One with a running call would last until its next
+ * keepalive ping, and so would the call's handler and its caller's wait.
+ */
+function destroySessions(server: Server): void {
+  const { http2Servers } = server as unknown as {
+    readonly http2Servers: ReadonlyMap<unknown, { readonly sessions: ReadonlySet<{ destroy(): void }> }>;
+  };
+  for (const { sessions } of http2Servers.values()) for (const session of sessions) session.destroy();
 }
 
 async function waitAtMost(work: Promise<unknown>, timeoutMs: number): Promise<void> {
