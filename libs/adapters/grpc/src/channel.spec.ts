@@ -7,6 +7,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { type ChannelState, RpcChannel } from './channel.ts';
 import { NodeCredentials, type NodeIdentity } from './credentials.ts';
+import { CONNECT_TIMEOUT_MS, RECONNECT_BACKOFF_MS_MAX } from './limits.ts';
 
 const pki = await createPki();
 const cleanups: (() => unknown)[] = [];
@@ -104,7 +105,12 @@ describe('a channel', () => {
   it('gives up an attempt that gets no answer, and makes another beside it', async () => {
     // Takes connections and says nothing, as a machine does that vanished between SYN and handshake.
     const silent = await listenSilently();
+    holdTimers();
+    const connected = once(silent.server, 'connection');
     const { channel } = await openChannel(silent.port);
+    await connected;
+    await vi.advanceTimersByTimeAsync(CONNECT_TIMEOUT_MS + RECONNECT_BACKOFF_MS_MAX);
+    vi.useRealTimers();
     await expect.poll(() => silent.sockets.length).toBeGreaterThan(1);
     const waiting = channel.whenReady({ deadlineMs: 50 });
     await expect(waiting).rejects.toMatchObject({ code: 'deadline-exceeded' });

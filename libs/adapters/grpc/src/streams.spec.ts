@@ -271,6 +271,9 @@ describe('a rotated certificate', () => {
       );
     });
     const own = new NodeCredentials(await pki.issue({ nodeId: 'w1', role: 'worker' }));
+    // The timers of the pings fire only when the test advances them.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     const channel = fixture.connect(address, own);
     const stream = channel.client<DispatcherMethods>('Dispatcher').session({});
     const iterator = stream.responses[Symbol.asyncIterator]();
@@ -284,7 +287,8 @@ describe('a rotated certificate', () => {
     own.update(await pki.issue({ nodeId: 'w1', role: 'manager' }));
     await expect.poll(async () => (await askCaller(channel)).caller).toMatchObject({ nodeId: 'w1', role: 'manager' });
     // Long enough for a keepalive ping on the old connection.
-    for (const untilMs = performance.now() + 1.5 * KEEPALIVE_PERIOD_MS; performance.now() < untilMs; ) {
+    for (let passedMs = 0; passedMs < 1.5 * KEEPALIVE_PERIOD_MS; passedMs += 1_000) {
+      await vi.advanceTimersByTimeAsync(1_000);
       await stream.write(HEARTBEAT);
       expect((await iterator.next()).value).toEqual(ACKNOWLEDGEMENT);
     }
@@ -292,6 +296,7 @@ describe('a rotated certificate', () => {
     stream.end();
     expect((await iterator.next()).done).toBe(true);
     await expect.poll(() => close.mock.calls).toHaveLength(1);
+    vi.useRealTimers();
 
     // A new root for everyone: the server shows its new certificate, and knows callers under the new root.
     credentials.update(await foreignPki.issue({ nodeId: 'server' }));
