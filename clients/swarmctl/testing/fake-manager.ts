@@ -130,6 +130,7 @@ export class FakeManager {
   private readonly watchers = new Set<(response: WatchResponse) => void>();
   private versionIndex = 10;
   private firstVerdictAtMs: number | undefined;
+  private skippedMs = 0;
 
   private constructor(directory: string) {
     this.directory = directory;
@@ -190,6 +191,14 @@ export class FakeManager {
     return found;
   }
 
+  /** Stores a service as it is, and tells those who watch. */
+  announce(service: Service): void {
+    this.versionIndex += 1;
+    this.services.set(service.id, service);
+    const events = [{ action: 'update', object: { kind: 'service', object: service } }] as const;
+    for (const tell of this.watchers) tell({ events, versionIndex: this.versionIndex });
+  }
+
   /** Writes a service as a manager does, and makes its tasks. */
   put(spec: ServiceSpec, before?: Service): Service {
     this.versionIndex += 1;
@@ -208,7 +217,10 @@ export class FakeManager {
     return service;
   }
 
-  /** The clock starts at the captured terminal's time with the first verdict. */
+  /**
+   * The clock starts at the captured terminal's time with the first verdict. It skips a second after each verdict that
+   * only waits for tasks to stay stable, since every change is monitored for that long.
+   */
   private judge(request: JudgeServicesRequest): JudgeServicesResponse {
     this.firstVerdictAtMs ??= performance.now();
     this.onJudge();
@@ -217,7 +229,11 @@ export class FakeManager {
       ...this.tasks.map((object) => ({ kind: 'task', object }) as const),
       ...this.nodes.map((object) => ({ kind: 'node', object }) as const),
     ]);
-    return judgeChanges(view, request, 61_000 + Math.floor(performance.now() - this.firstVerdictAtMs));
+    const nowMs = 61_000 + this.skippedMs + Math.floor(performance.now() - this.firstVerdictAtMs);
+    const response = judgeChanges(view, request, nowMs);
+    const open = response.states.filter(({ verdict }) => verdict === 'progressing');
+    if (open.length > 0 && open.every(({ wait }) => wait?.cause === 'monitoring')) this.skippedMs += 1_000;
+    return response;
   }
 
   private tasksFor(service: Service): Task[] {

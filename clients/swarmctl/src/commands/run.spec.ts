@@ -31,7 +31,7 @@ async function endRun(name: string, state: JobRun['state'], message = 'task x: n
     message,
   } as const;
   const counts = { completedTasks: state === 'succeeded' ? 1 : 0, desiredTasks: 1 };
-  manager.services.set(service.id, { ...service, jobStatus: { iteration: 1, runs: [{ ...run, ...counts, state }] } });
+  manager.announce({ ...service, jobStatus: { iteration: 1, runs: [{ ...run, ...counts, state }] } });
 }
 
 function aLine(timestampMs: number, text: string, stream: LogLine['stream'] = 'stdout'): LogLine {

@@ -60,10 +60,15 @@ export class OneOffRun {
   }
 
   private async waitForEnd(interrupted: AbortSignal): Promise<JobRun | undefined> {
-    while (!interrupted.aborted) {
-      const run = await this.look();
-      if (run !== undefined) return run;
-      await this.nextChange(interrupted);
+    const changes = this.changes(interrupted);
+    try {
+      while (!interrupted.aborted) {
+        const run = await this.look();
+        if (run !== undefined) return run;
+        await changes.next();
+      }
+    } finally {
+      await changes.return();
     }
     return undefined;
   }
@@ -85,17 +90,24 @@ export class OneOffRun {
     return undefined;
   }
 
-  private async nextChange(interrupted: AbortSignal): Promise<void> {
-    const signal = AbortSignal.any([interrupted, AbortSignal.timeout(READ_PERIOD_MS)]);
+  /** Yields whenever the service may have changed: also when a watch has begun, since that misses earlier changes. */
+  private async *changes(interrupted: AbortSignal): AsyncGenerator<void, void> {
     const request = watchOf({ kinds: ['service'], serviceId: this.serviceId });
-    try {
-      for await (const { events } of this.connection.control.watch(request, { signal })) {
-        if (events.length > 0) return;
+    while (!interrupted.aborted) {
+      const signal = AbortSignal.any([interrupted, AbortSignal.timeout(READ_PERIOD_MS)]);
+      let hasYielded = false;
+      try {
+        for await (const { events } of this.connection.control.watch(request, { signal })) {
+          if (hasYielded && events.length === 0) continue;
+          hasYielded = true;
+          yield;
+        }
+      } catch {
+        // The time is over, or the stream broke: the next look finds out.
       }
-    } catch {
-      // The time is over, or the stream broke: the next look finds out.
+      await delay(0);
+      if (!hasYielded) yield;
     }
-    await delay(0);
   }
 
   private async printWhileRunning(stop: AbortSignal): Promise<void> {
