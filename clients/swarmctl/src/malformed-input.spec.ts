@@ -5,7 +5,8 @@ import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { readFrames } from '@skep/docker-api/stream-frames';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
-import { afterAll, expect, it, vi } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
+import { cheapenKeys } from '../testing/cheap-keys.ts';
 import { tarOf } from '../testing/tar-archive.ts';
 import { readBackup, writeBackup } from './backup/backup-file.ts';
 import { readTar } from './tar/tar-reader.ts';
@@ -14,17 +15,8 @@ import { decodeBundle, encodeBundle } from './context/bundle.ts';
 import { parseTemplate } from './output/formatting/template.ts';
 import { readRegistryAuth } from './registry/docker-config.ts';
 
-// Test files share their modules. This one needs its own, and must leave none with the mock behind.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
-
 // The real cost would take minutes.
-vi.mock('node:crypto', async (original) => {
-  const real = await original();
-  const scrypt = (secret, salt, length, options, done) =>
-    real.scrypt(secret, salt, length, { ...options, N: Math.min(options.N, 2), r: Math.min(options.r, 8) }, done);
-  return { ...real, scrypt };
-});
+afterAll(cheapenKeys());
 
 const directory = mkdtempSync(`${tmpdir()}/skep-malformed-`);
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -9,7 +9,12 @@ import { RpcError } from '@skep/ports';
 import { Store } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type CommandOptions, type Outcome, runCommandLine } from '../../../testing/captured-terminal.ts';
+import { cheapenKeys } from '../../../testing/cheap-keys.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
+
+let restoreKeyCost: () => void;
+beforeEach(() => void (restoreKeyCost = cheapenKeys()));
+afterEach(() => restoreKeyCost());
 
 let directory = '';
 let manager: FakeManager;
@@ -73,7 +78,7 @@ async function serveBackup(messages?: readonly BackUpClusterResponse[]): Promise
 }
 
 let sealed: Buffer | undefined;
-/** A good file. Sealed once: making a key is slow on purpose. */
+/** A good file, which is sealed once. */
 async function written(): Promise<string> {
   const file = inDirectory('cluster.backup');
   if (sealed === undefined) {
@@ -88,6 +93,7 @@ async function written(): Promise<string> {
 
 describe('cluster backup', () => {
   it('writes a sealed file for its owner alone, which verifies', async () => {
+    restoreKeyCost();
     await serveBackup();
     const file = inDirectory('cluster.backup');
     expect(await swarmctl(['cluster', 'backup', '--passphrase-file', passphraseFile, file])).toMatchObject({ code: 0 });
