@@ -12,6 +12,9 @@ const JSON_LENGTH_MAX = 8 * 1024 * 1024;
 /** The limit on a revision's stored content, so that two revisions fit in one transaction. */
 const STORED_LENGTH_MAX = 600 * 1024;
 const DIGEST_LENGTH = 16;
+/** How many contents stay unpacked, and the most bytes of JSON in each. */
+const UNPACKED_COUNT_MAX = 8;
+const UNPACKED_BYTES_MAX = 256 * 1024;
 
 export interface RecordedService {
   readonly spec: ServiceSpec;
@@ -72,10 +75,20 @@ function decisionsOf(view: StoreView, service: Service): RecordedService['shares
   });
 }
 
+/** By their stored form, oldest first. Each check of an open release reads the same few revisions many times. */
+const unpacked = new Map<string, RevisionContent>();
+
 /** Undefined for a revision that has recorded nothing. */
 export function contentOf({ content }: Pick<StackRevision, 'content'>): RevisionContent | undefined {
   if (content === '') return undefined;
-  return JSON.parse(gunzipSync(Buffer.from(content, 'base64')).toString()) as RevisionContent;
+  const known = unpacked.get(content);
+  if (known !== undefined) return known;
+  const json = gunzipSync(Buffer.from(content, 'base64'));
+  const parsed = JSON.parse(json.toString()) as RevisionContent;
+  if (json.length <= UNPACKED_BYTES_MAX) unpacked.set(content, parsed);
+  const [oldest] = unpacked.keys();
+  if (oldest !== undefined && unpacked.size > UNPACKED_COUNT_MAX) unpacked.delete(oldest);
+  return parsed;
 }
 
 /** A hash of the content. It tells apart revisions of one number, as when a stack is removed and deployed again. */
