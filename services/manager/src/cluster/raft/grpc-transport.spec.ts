@@ -8,7 +8,7 @@ import { aNode } from '@skep/objects/testing';
 import type { KeyAndCertificate } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { LoopClock, SimRandom } from '@skep/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { GrpcRaftTransport } from './grpc-transport.ts';
 import { membershipHandlers, removeMember } from './membership.ts';
@@ -35,12 +35,15 @@ interface Machine {
 
 let root: KeyAndCertificate;
 let disks: Map<string, SimulatedDisk>;
+const transports: GrpcRaftTransport[] = [];
 const cleanups: (() => Promise<unknown>)[] = [];
 beforeEach(async () => {
   disks = new Map(['n1', 'n2', 'n3'].map((nodeId, seed) => [nodeId, simulatedDisk(seed)]));
   root ??= await signer.createRoot('swarm-ca', clock.wallTimeMs());
 });
 afterEach(async () => {
+  // Otherwise the leader waits for a successor that is stopping too.
+  for (const transport of transports.splice(0)) vi.spyOn(transport, 'isConnected').mockReturnValue(false);
   await Promise.all(cleanups.splice(0).map((cleanup) => cleanup()));
 });
 
@@ -75,6 +78,8 @@ async function start(
         return transport;
       },
       clock,
+      // The clock counts turns of the event loop, so a slow machine causes no election.
+      tickPeriodMs: 20,
       random,
       logger,
       ...changed,
@@ -92,6 +97,7 @@ async function start(
     await ended;
     await server.stop(0);
   };
+  transports.push(made);
   cleanups.push(stop);
   return { nodeId, address, credentials, server, node, transport: made, stop };
 }
