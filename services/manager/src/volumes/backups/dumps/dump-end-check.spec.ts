@@ -84,7 +84,8 @@ describe.each(['xz', 'bzip2', 'lz4', 'pzstd'])('a dump from %s', { tags: 'compre
     ['is cut in its first block', () => [pack(PG).subarray(0, 30)], 'cut'],
     ['is other data', () => [pack(ROWS.repeat(500))], 'unknown'],
   ])('that %s', async (_, parts, wanted) => {
-    for (const size of [50, 65_536]) expect(await endOf(Buffer.concat(parts()), size)).toBe(wanted);
+    const output = Buffer.concat(parts());
+    for (const size of [50, 65_536]) expect(await endOf(output, size)).toBe(wanted);
   });
 });
 
