@@ -1,9 +1,28 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { dirname, resolve } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { findOnPath } from './libs/testing/src/lab/lab-requirements.ts';
 import { skipUnless } from './libs/testing/src/test-outcomes.ts';
 
 const hasProgram = (name: string): boolean => findOnPath(name) !== undefined;
+
+/** Whether a file starts processes, itself or through a module of a `testing` folder. */
+function startsProcesses(file: string): boolean {
+  const text = readFileSync(file, 'utf8');
+  const helpers = text.match(/(?<=^import .* from ')(\.\.\/)+testing\/[\w/-]+\.ts/gm) ?? [];
+  const paths = [file, ...helpers.map((helper) => resolve(dirname(file), helper))];
+  return paths.some((path) => existsSync(path) && readFileSync(path).includes('node:child_process'));
+}
+
+/** Starting a process copies the page tables of its parent, so files that do so run while the forks are still small. */
+class SpawnersFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const spawners = new Set(files.filter(({ moduleId }) => startsProcesses(moduleId)));
+    return (await super.sort(files)).toSorted((a, b) => Number(spawners.has(b)) - Number(spawners.has(a)));
+  }
+}
 
 // The unit tests of the whole workspace, or of the project whose folder is given as --root.
 export default defineConfig({
@@ -26,6 +45,7 @@ export default defineConfig({
     ],
     maxWorkers: Math.min(availableParallelism(), 8),
     isolate: false,
+    sequence: { sequencer: SpawnersFirst },
     // With threads, Node.js has crashed now and then in V8's process-wide state.
     pool: 'forks',
     // Node.js strips a thread's types with WebAssembly, and V8 can crash when it frees that code across threads.
