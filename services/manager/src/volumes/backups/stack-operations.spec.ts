@@ -1,117 +1,19 @@
-import { PROJECT_PATH_LABEL, STACK_LABEL, toBackupRetention, toStackBackups, toVolumeSnapshots } from '@skep/objects';
-import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
+import { PROJECT_PATH_LABEL, STACK_LABEL, toBackupRetention, toVolumeSnapshots } from '@skep/objects';
+import { anId, aService, aTask } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { FakeRestic } from '../../../testing/fake-restic.ts';
-import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
-import { planBackup } from '../../api/operator/backups/backup-plan.ts';
-import { planStackBackup } from '../../api/operator/backups/stack-backup-plan.ts';
-import { planStackRestore, planStackUndo } from '../../api/operator/backups/stack-restore-plan.ts';
-import { planUndo } from '../../api/operator/backups/undo-plan.ts';
+import {
+  ADMIN,
+  aReleasedWorld,
+  aWorld,
+  expectServing,
+  REVISION,
+  version,
+} from '../../../testing/stack-backup-world.ts';
+import { planStackRestore } from '../../api/operator/backups/stack-restore-plan.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
-import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
-import { RepositoryTurns } from './restic/repository-turns.ts';
-import { Restic } from './restic/restic.ts';
-import { restoreRunner } from './restore-runner.ts';
-
-const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
-const ADMIN = { role: 'admin', stacks: [] };
-const REVISION = { stack: 'shop', number: 1, content: 'specs' };
 
 afterEach(() => vi.restoreAllMocks());
-
-/** The stack shop has "data" on the source node, and "wal" on the target. `code` stands for its revision. */
-function aWorld({ data, wal } = {}) {
-  const turns = new RepositoryTurns();
-  const world = Object.assign(new VolumeWorld(backupRunner(turns), restoreRunner(turns)), { code: 1 });
-  const { view } = world.store;
-  const repository = new FakeRestic(world);
-  const saves = [];
-  vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
-    const paused = [world.source, world.target].map(({ containers }) => containers.some(({ isPaused }) => isPaused));
-    if (call.purpose === 'back up the volume') saves.push([call.volumes[0].name, ...paused]);
-    return repository.run(this, call);
-  });
-  world.put('cluster', aCluster({ backups: SETTINGS }));
-  world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
-  world.source.volumes.delete('wal');
-  world.target.volumes.set('wal', 'wal 1');
-  for (const [volume, node, given] of [
-    ['data', world.source, data],
-    ['wal', world.target, wal],
-  ]) {
-    world.put('pin', { ...view.get('pin', volume), stack: 'shop', nodeId: node.nodeId, hostname: node.name });
-    const policy = { volume, method: 'pause', retention: toBackupRetention(), dumpCommand: [], restoreCommand: [] };
-    world.addService(volume, [volume], {
-      annotations: { name: volume, labels: { [STACK_LABEL]: 'shop' } },
-      ...(given && { backups: { items: [{ ...policy, ...given }] } }),
-    });
-  }
-  const setCode = (code) => {
-    expect(world.running).toEqual([]);
-    world.code = code;
-    return Promise.resolve(REVISION);
-  };
-  Object.assign(world.releases, {
-    findRunning: () => Promise.resolve({ revision: REVISION }),
-    isHealthy: () => true,
-    viewAt: () => view,
-    restore: () => setCode(1),
-    takeBack: () => setCode(2),
-    awaitVerdict: () => Promise.resolve({ state: 'succeeded' }),
-  });
-  world.changeLeader();
-  let count = 0;
-  const start = (plan) => {
-    const facts = { principal: ADMIN, id: `op${(count += 1)}`, nowMs: world.clock.wallTimeMs() };
-    const { change, result } = plan(facts);
-    world.store.seed(...change.actions);
-    return Object.assign(world, { result: result() });
-  };
-  const backups = () => toStackBackups(toVolumeSnapshots(repository.snapshots));
-  const ofStack = (facts, target = { number: 1 }) => ({
-    ...facts,
-    stack: 'shop',
-    release: { ...target, backupId: '', user: 'ann' },
-  });
-  const choice = () => ({ backup: backups().at(-1), skipped: [], usable: view.list('node') });
-  return Object.assign(world, {
-    repository,
-    saves,
-    backups,
-    backUp: (files) => start((facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts, files)),
-    restore: (more, target) =>
-      start((facts) => planStackRestore(view, { ...choice(), ...more }, ofStack(facts, target))),
-    undo: () => start((facts) => planStackUndo(view, ofStack(facts))),
-    backUpOne: () => start((facts) => planBackup(view, { name: 'data' }, facts)),
-    undoOne: () => start((facts) => planUndo(view, { name: 'data' }, facts)),
-    state: () => [world.source.volumes.get('data'), world.target.volumes.get('wal'), world.code],
-    write(version) {
-      world.source.volumes.set('data', `data ${version}`);
-      world.target.volumes.set('wal', `wal ${version}`);
-      world.code = version;
-    },
-  });
-}
-
-/** Version 1 is in a backup, and version 2 in service. */
-async function aReleasedWorld(policies) {
-  const world = aWorld(policies);
-  await world.backUp().settle();
-  world.write(2);
-  return world;
-}
-
-const version = (number) => [`data ${number}`, `wal ${number}`, number];
-
-function expectServing(world, number) {
-  expect(world.state()).toEqual(version(number));
-  expect(world.running.map(({ serviceName }) => serviceName).sort()).toEqual(['data', 'wal']);
-  for (const { volumes, containers } of [world.source, world.target]) {
-    expect([...volumes.keys()].filter((name) => name.includes('staging'))).toEqual([]);
-    expect(containers.filter(({ isPaused }) => isPaused)).toEqual([]);
-  }
-}
 
 describe("a stack's backup", () => {
   it('reads the changes of both nodes in one pause', async () => {
@@ -175,15 +77,6 @@ describe("a stack's backup", () => {
     expect(world.backups().map(({ revision }) => revision)).toEqual([2]);
   });
 
-  it('survives a change of leader at any step', async () => {
-    const check = (world) => {
-      expect(world.backups().at(-1).id).toBe(world.operation.parameters.backup);
-      expectServing(world, 1);
-    };
-    const start = () => aWorld({ data: { method: 'stop' } }).backUp();
-    expect(await failAtEveryStep(start, (world) => world.changeLeader(), check)).toEqual(['succeeded']);
-  });
-
   it('unpauses one node at once if the other is lost with the leader', async () => {
     const world = aWorld().backUp();
     // A leader that has crashed sends nothing more.
@@ -228,23 +121,6 @@ describe("a stack's backup", () => {
 
 describe("a stack's restore", () => {
   const started = async () => (await aReleasedWorld()).restore();
-
-  it('survives a change of leader at any step', async () => {
-    const states = await failAtEveryStep(
-      started,
-      (world) => world.changeLeader(),
-      (world) => expectServing(world, 1),
-    );
-    expect(states).toEqual(['succeeded']);
-  });
-
-  it('swaps all or none if a node is away for minutes, from any step', async () => {
-    const check = (world) => expectServing(world, world.operation.state === 'succeeded' ? 1 : 2);
-    expect(await failAtEveryStep(started, (world) => world.target.stall(200_000), check)).toEqual([
-      'failed',
-      'succeeded',
-    ]);
-  });
 
   it('puts the other volumes back if a node leaves the cluster during the swap', async () => {
     const world = await started();
