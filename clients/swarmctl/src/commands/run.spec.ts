@@ -1,6 +1,6 @@
 import type { JobRun, LogLine } from '@skep/contracts';
 import { anId } from '@skep/objects/testing';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type CommandOptions, type Outcome, runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
 
@@ -68,6 +68,19 @@ describe('run', () => {
       expect(manager.services.size).toBe(0);
     },
   );
+
+  it('notices an end that comes just before its watch begins', async () => {
+    // No look is taken only because time has passed.
+    const timeout = vi.spyOn(AbortSignal, 'timeout').mockImplementation(() => new AbortController().signal);
+    onTestFinished(() => timeout.mockRestore());
+    manager.operations.watch = async (_request, { signal }, out) => {
+      const left = new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await endRun('once', 'succeeded');
+      await out.write({ events: [], versionIndex: 1 });
+      await left;
+    };
+    expect(await swarmctl(['--name', 'once', 'tool:1'])).toMatchObject({ code: 0 });
+  });
 
   it('makes a job of one task that is not tried again, of what follows the image', async () => {
     const { code, out } = await swarmctl(['-d', '--name', 'once', 'tool:1', 'check', '--all']);
