@@ -195,7 +195,7 @@ export class FakeManager {
   announce(service: Service): void {
     this.versionIndex += 1;
     this.services.set(service.id, service);
-    const events = [{ action: 'update', object: { kind: 'service', object: service } }] as const;
+    const events = [{ action: 'updated', object: { kind: 'service', object: service } }] as const;
     for (const tell of this.watchers) tell({ events, versionIndex: this.versionIndex });
   }
 
