@@ -1,7 +1,16 @@
 import { spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -301,6 +310,17 @@ describe('the Docker API', needsPrograms({ docker: DOCKER }), () => {
         code: 1,
         stderr: expect.stringContaining('/missing'),
       });
+    });
+
+    it('fails a copy that leaves out names which are not UTF-8', async () => {
+      const local = mkdtempSync(`${pool.configDirectory}/cp-`);
+      const script = String.raw`mkdir /latin; cd /latin; touch plain $(printf 'caf\351 caf\350')`;
+      expect(await swarmctl(['exec', 'web', 'sh', '-c', script])).toMatchObject({ code: 0 });
+      expect(await swarmctl(['cp', 'web:/latin/.', local])).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/not UTF-8 were left out.*caf.*"-" as the destination/s),
+      });
+      expect(readdirSync(local)).toEqual(['plain']);
     });
 
     it('forwards a local port to a program that listens on loopback only', async () => {

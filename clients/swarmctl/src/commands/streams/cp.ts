@@ -71,17 +71,28 @@ async function download(remote: Remote, destination: string, terminal: Terminal)
   const isInto = (await stat(destination).catch(() => undefined))?.isDirectory() === true;
   const target = isInto && !isContents ? path.join(destination, name) : destination;
   const onwarn = (_code: string, message: string | Error): void => warn(terminal, String(message));
-  const options = { input: archive, preserveOwner: false, chmod: true, onwarn };
+  // The parser replaces the bytes of a name that are not UTF-8, so one such file could overwrite another.
+  const misread: string[] = [];
+  const filter = (entryName: string): boolean => {
+    if (entryName.includes('\ufffd')) misread.push(entryName);
+    return !entryName.includes('\ufffd');
+  };
+  const unpack = async (place: { readonly cwd: string; readonly strip?: number }): Promise<void> => {
+    await extract({ ...place, input: archive, preserveOwner: false, chmod: true, onwarn, filter });
+    if (misread.length === 0) return;
+    const problem = `names that are not UTF-8 were left out, such as ${JSON.stringify(misread[0])}`;
+    throw new Error(`${problem}. To get them in a tar archive, use "-" as the destination`);
+  };
   try {
     if (isDirectory(archive)) {
       if (!(await stat(target).catch(() => undefined))?.isDirectory()) await mkdir(target);
-      return await extract({ ...options, cwd: target, strip: 1 });
+      return await unpack({ cwd: target, strip: 1 });
     }
     if (!isInto && destination.endsWith('/')) throw new Error('there is no such directory');
     // The destination is replaced only by a complete copy.
     const staging = await mkdtemp(path.join(path.dirname(target), '.swarmctl-cp-'));
     try {
-      await extract({ ...options, cwd: staging });
+      await unpack({ cwd: staging });
       await rename(path.join(staging, name), target);
     } finally {
       await rm(staging, { recursive: true, force: true });
