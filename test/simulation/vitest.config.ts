@@ -1,12 +1,8 @@
 import { defineConfig } from 'vitest/config';
 import { NODE_OPTIONS } from './src/seed-pool.ts';
 
-const FULL = [
-  'src/seeds.spec.ts',
-  'src/control-plane/plane-seeds.spec.ts',
-  'src/mutations.spec.ts',
-  'src/verdicts.spec.ts',
-];
+/** These test the checkers, not the product. */
+const RELEASE = ['src/mutations.spec.ts'];
 
 export default defineConfig({
   test: {
@@ -17,11 +13,13 @@ export default defineConfig({
     execArgv: [...NODE_OPTIONS],
     // Node.js itself loads the built packages. Vite's module runner would put a getter before every imported name.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    setupFiles: ['../../tools/suite/src/file-cpu-meter.ts'],
     watch: false,
+    // This only ends a test that hangs.
+    testTimeout: 1_800_000,
     projects: [
-      { extends: true, test: { name: 'quick', include: ['src/**/*.spec.ts'], exclude: FULL, testTimeout: 300_000 } },
-      // It runs at a low priority beside other tests.
-      { extends: true, test: { name: 'full', include: FULL, testTimeout: 1_800_000 } },
+      { extends: true, test: { name: 'full', include: ['src/**/*.spec.ts'], exclude: RELEASE } },
+      { extends: true, test: { name: 'release', include: RELEASE } },
     ],
   },
 });

@@ -82,12 +82,12 @@ async function runOne({ first: seed, mutation, isTraced }: SimulationRequest): P
   return finding === undefined ? 0 : 1;
 }
 
-/** How soon each deliberate bug is found by its checker. Returns how many were not. */
+/** The first seed in which each deliberate bug is found by its checker. Returns how many were not. */
 async function runMutations({ first, mutation: only, isControlPlane }: SimulationRequest): Promise<number> {
   const mutations = only === undefined ? mutationsOf(isControlPlane) : [only];
   const run = isControlPlane ? simulateControlPlane : simulate;
   let missed = 0;
-  say(`${'mutation'.padEnd(52)} ${'seeds'.padStart(5)}  found by`);
+  say(`${'mutation'.padEnd(52)} ${'seed'.padStart(5)}  found by`);
   for (const mutation of mutations) {
     let seeds = 0;
     let finding: RunResult['finding'];
@@ -98,7 +98,7 @@ async function runMutations({ first, mutation: only, isControlPlane }: Simulatio
     }
     if (finding === undefined) missed += 1;
     const by = finding === undefined ? 'not found' : `${finding.checker}: ${finding.text.slice(0, 120).split('\n')[0]}`;
-    say(`${mutation.name.padEnd(52)} ${String(seeds).padStart(5)}  ${by}`);
+    say(`${mutation.name.padEnd(52)} ${String(first + seeds - 1).padStart(5)}  ${by}`);
   }
   return missed;
 }

@@ -10,7 +10,7 @@ export interface Mutation {
   readonly name: string;
   readonly foundBy: {
     readonly checker: Exclude<CheckerName, 'harness'>;
-    /** A seed that shows the bug. Changes of the product shift what a seed does, so it is only the first one to try. */
+    /** A seed that shows the bug. If a change of the product shifts what it does, `--mutations` finds another. */
     readonly seed: number;
     /** What the finding must say, for a checker that also reports unrelated failures. */
     readonly text?: RegExp;

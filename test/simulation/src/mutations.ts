@@ -73,7 +73,7 @@ const ELECTION: readonly Mutation[] = [
   },
   {
     name: 'votes for a shorter log',
-    foundBy: { checker: 'leader-completeness', seed: 2 },
+    foundBy: { checker: 'leader-completeness', seed: 3 },
     install: () => replaceMethod(logClass(), 'isUpToDate', () => () => true),
   },
 ];
@@ -141,7 +141,7 @@ const REPLICATION: readonly Mutation[] = [
 const DISK: readonly Mutation[] = [
   {
     name: 'skips fsync',
-    foundBy: { checker: 'unexpected-stop', seed: 3, text: /LogStoreError: .*\.segment/ },
+    foundBy: { checker: 'unexpected-stop', seed: 19, text: /LogStoreError: .*\.segment/ },
     spoilFileSystem: (fileSystem) =>
       withFiles(fileSystem, (file, path) => (path.includes('/log/') ? { ...file, syncData: async () => {} } : file)),
   },
@@ -163,7 +163,7 @@ const DISK: readonly Mutation[] = [
   },
   {
     name: 'ignores a torn tail',
-    foundBy: { checker: 'unexpected-stop', seed: 3, text: /\.segment is damaged/ },
+    foundBy: { checker: 'unexpected-stop', seed: 13, text: /\.segment is damaged/ },
     spoilFileSystem: (fileSystem) => ({
       ...fileSystem,
       openForWrite: async (path) => ({ ...(await fileSystem.openForWrite(path)), truncate: async () => {} }),
@@ -220,7 +220,7 @@ interface Remembering {
 const APPLYING: readonly Mutation[] = [
   {
     name: 'applies an entry twice',
-    foundBy: { checker: 'watch-completeness', seed: 1 },
+    foundBy: { checker: 'watch-completeness', seed: 2 },
     install: () =>
       replaceMethod(AppliedState.prototype, 'apply', (apply) => {
         return function spoiled(this: AppliedState, entry, applyConfChange) {
@@ -286,7 +286,7 @@ const ANSWERS: readonly Mutation[] = [
   },
   {
     name: 'calls an unknown outcome a failure',
-    foundBy: { checker: 'linearizability', seed: 2 },
+    foundBy: { checker: 'linearizability', seed: 4 },
     install: () =>
       replaceMethod(Proposals.prototype, 'keepOnly', (keepOnly) => {
         return function spoiled(this: Proposals, term): void {
@@ -298,7 +298,7 @@ const ANSWERS: readonly Mutation[] = [
   },
   {
     name: 'serves a read without asking the others',
-    foundBy: { checker: 'linearizability', seed: 28 },
+    foundBy: { checker: 'linearizability', seed: 24 },
     profile: DEPOSED_UNAWARES,
     install: () =>
       replaceMethod(RawNode.prototype, 'readIndex', (readIndex) => {

@@ -101,7 +101,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'gives up a restore in the middle of its swap',
-    foundBy: { checker: 'volumes', seed: 3, text: /the restore of \S+ has failed/ },
+    foundBy: { checker: 'volumes', seed: 6, text: /the restore of \S+ has failed/ },
     scenario: 'stacks',
     install: () => {
       // Only `maybeBeginReversal` asks for both phases. It would take the swap back.
@@ -139,7 +139,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'keeps no record of the restore of an empty volume',
-    foundBy: { checker: 'volume-operations', seed: 19, text: /an undo covers/ },
+    foundBy: { checker: 'volume-operations', seed: 14, text: /an undo covers/ },
     scenario: 'restores',
     install: () =>
       spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
@@ -152,7 +152,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 7, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 41, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
