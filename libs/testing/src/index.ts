@@ -50,3 +50,4 @@ export { VirtualClock } from './virtual-clock.ts';
 export { smallestMessage } from './smallest-message.ts';
 export { chromiumOn } from './lab/lab-browser.ts';
 export { createRepository, useLocalRepository } from './cluster/restic-repository.ts';
+export { withUnresolvedImages } from './cluster/unresolved-images.ts';

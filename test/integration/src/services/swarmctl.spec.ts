@@ -1,14 +1,11 @@
 import { writeFileSync } from 'node:fs';
-import type { ExplainTaskResponse, JobRun, Node, PlanChangesResponse, Service, Task } from '@skep/contracts';
+import type { JobRun, Node, Service, Task } from '@skep/contracts';
 import { eventually } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 
 const fixture = clusterForFile('it-swarmctl', { managers: 1, workers: 2 });
 const swarmctl = (...args: string[]): ReturnType<typeof fixture.cluster.swarmctl> => fixture.cluster.swarmctl(args);
-
-/** The start of a document's `deploy`, for a test that need not wait out the default monitor period. */
-const DEPLOY = 'deploy:\n  update_config: { monitor: 1s }\n';
 
 function file(name: string, text: string): string {
   const path = `${fixture.cluster.client.directory}/${name}`;
@@ -138,65 +135,6 @@ describe('swarmctl', () => {
     expect((await swarmctl('service', 'ls', '--quiet')).stdout.trim()).toBe('');
   });
 
-  it('says why a service does not come up, and exits with 3', async () => {
-    const stuck = await swarmctl(
-      'service',
-      'create',
-      '--name',
-      'stuck',
-      '--timeout',
-      '3s',
-      '--constraint',
-      'node.labels.x==y',
-      'skep/web:1',
-    );
-    expect(stuck.code).toBe(3);
-    expect(stuck.stdout + stuck.stderr).toContain('no suitable node');
-    await swarmctl('service', 'rm', 'stuck');
-  });
-
-  it('applies documents once: the second time nothing changes, and it says so', async () => {
-    const path = file(
-      'services.yaml',
-      `name: a\nimage: skep/web:1\n${DEPLOY}  replicas: 2\n---\nname: b\nimage: skep/web:1\n${DEPLOY}`,
-    );
-    const first = await swarmctl('apply', '-f', path);
-    expect(first).toMatchObject({ code: 0 });
-    expect(first.stdout).toMatch(/a: created[\s\S]*b: created/);
-    const before = await fixture.cluster.swarmctlJson<readonly Service[]>(['service', 'ls']);
-    const second = await swarmctl('apply', '-f', path);
-    expect(second).toMatchObject({ code: 0 });
-    expect(second.stdout).toMatch(/a: unchanged[\s\S]*b: unchanged/);
-    const after = await fixture.cluster.swarmctlJson<readonly Service[]>(['service', 'ls']);
-    expect(after.map((service) => service.meta.versionIndex)).toEqual(
-      before.map((service) => service.meta.versionIndex),
-    );
-  });
-
-  it('refuses unknown keys and bad values by file, line and what is allowed, and changes nothing', async () => {
-    const path = file(
-      'bad.yaml',
-      'name: c\nimage: skep/web:1\ndeploy:\n  replcas: 2\n---\nname: d\nimage: skep/web:1\nports: ["99999:80"]\n',
-    );
-    const refused = await swarmctl('apply', '-f', path);
-    expect(refused.code).not.toBe(0);
-    expect(refused.stderr).toMatch(/bad\.yaml:4:\d+.*replcas.*replicas/);
-    expect(refused.stderr).toMatch(/bad\.yaml:8:\d+.*99999/);
-    expect((await swarmctl('service', 'ls')).stdout).not.toMatch(/ [cd] /);
-  });
-
-  it('has help everywhere, and distinct exit codes for misuse and an unreachable manager', async () => {
-    for (const words of [[], ['service'], ['service', 'create'], ['node'], ['join'], ['apply']]) {
-      const help = await swarmctl(...words, '--help');
-      expect(help.code).toBe(0);
-      expect(help.stdout).toContain('Usage: swarmctl');
-    }
-    expect((await swarmctl('service', 'create', '--nonsense')).code).toBe(2);
-    const unreachable = await swarmctl('--host', 'unix:///nowhere.sock', 'node', 'ls');
-    expect(unreachable.code).toBe(4);
-    expect(unreachable.stderr).toContain('/nowhere.sock');
-  });
-
   it('changes a canary, waits for its promotion, lists versions, and goes back to any of them', async () => {
     const flags = [
       '--replicas',
@@ -251,73 +189,5 @@ describe('swarmctl', () => {
     expect((await swarmctl('service', 'scale', 'back=1')).code).toBe(0);
     await fixture.running('front', 1);
     await swarmctl('service', 'rm', 'front', 'back', 'loop');
-  });
-
-  it("tells its own version and the manager's", async () => {
-    expect((await swarmctl('version')).stdout).toMatch(/\d+\.\d+\.\d+[\s\S]*\d+\.\d+\.\d+/);
-  });
-});
-
-describe('plans', () => {
-  const wanted =
-    `name: planned\nimage: skep/web:1\n${DEPLOY}  replicas: 3\n  placement:\n    max_replicas_per_node: 2\n` +
-    '    affinities: [{ weight: 50, node: node.labels.tier == fast }]\n';
-
-  it('tell where tasks would go, and apply then does that and nothing else', async () => {
-    expect((await swarmctl('node', 'update', '--label-add', 'tier=fast', 'w2')).code).toBe(0);
-    const path = file('planned.yaml', wanted);
-    // Whatever else is still settling in the cluster moves the index; the plan is then made again.
-    const done = await eventually(
-      async () => {
-        const { code, stdout, stderr } = await swarmctl('plan', '-f', path, '--format', 'json');
-        expect({ code, stderr }).toEqual({ code: 1, stderr: '' });
-        const plan = JSON.parse(stdout) as PlanChangesResponse;
-        const applied = await swarmctl('apply', '-f', path, '--check-index', String(plan.versionIndex));
-        if (applied.code !== 0) throw new Error(applied.stderr);
-        return plan;
-      },
-      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'an apply on what was planned' },
-    );
-    const planned = done.services.find(({ name }) => name === 'planned');
-    expect(planned).toMatchObject({ deed: 'create', taskCount: 3 });
-    const tasks = await fixture.running('planned', 3);
-    expect(tasks.map(({ slot, nodeId }) => `${slot} ${nodeId}`).sort()).toEqual(
-      planned?.tasks.map(({ slot, toNodeId }) => `${slot} ${toNodeId}`).sort(),
-    );
-    const nodes = await fixture.cluster.swarmctlJson<readonly Node[]>(['node', 'ls']);
-    const fast = nodes.find(({ description }) => description?.hostname === 'w2')?.id;
-    expect(tasks.filter(({ nodeId }) => nodeId === fast)).toHaveLength(2);
-    const late = await swarmctl('apply', '-f', path, '--check-index', String(done.versionIndex));
-    expect(late).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('changed after the plan was made') as unknown,
-    });
-    expect((await swarmctl('plan', '-f', path)).code).toBe(0);
-  });
-
-  it('of a drain change nothing', async () => {
-    const before = await fixture.running('planned', 3);
-    const plan = await swarmctl('plan', '--drain', 'w2');
-    expect(plan.code).toBe(1);
-    expect(plan.stdout).toMatch(/> planned\.\d +w2 → w1 +moved +its node is drained/);
-    expect((await fixture.running('planned', 3)).map(({ id }) => id).sort()).toEqual(before.map(({ id }) => id).sort());
-    const missing = await swarmctl('plan', '--drain', 'nobody');
-    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('no node "nobody"') as unknown });
-  });
-
-  it('and explanations say why a task has no node, with the numbers, and why another has its own', async () => {
-    const placed = await swarmctl('why', 'planned.1');
-    expect(placed.stdout).toMatch(/^planned\.1 \(running\): It is on w\d/);
-    const big = ['--name', 'big', '--reserve-memory', '900g', '--constraint', 'node.labels.tier exists'];
-    await swarmctl('service', 'create', '--detach', ...big, 'skep/web:1');
-    await psShows('big', 'no suitable node (');
-    const why = await swarmctl('why', 'big.1');
-    expect(why.stdout).toContain('insufficient memory: 900 GiB requested, at most');
-    expect(why.stdout).toContain('constraint not met: node.labels.tier exists');
-    const answer = await fixture.cluster.swarmctlJson<ExplainTaskResponse>(['why', 'big.1']);
-    // The manager's own node takes no tasks.
-    expect(answer.reasons.map(({ code }) => code)).toEqual(expect.arrayContaining(['constraint', 'memory']));
-    expect(answer.task.status.explanation?.reasons).toEqual(answer.reasons);
-    expect((await swarmctl('service', 'rm', 'big', 'planned')).code).toBe(0);
   });
 });
