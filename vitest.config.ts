@@ -20,7 +20,7 @@ function startsProcesses(file: string): boolean {
 class SpawnersFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const spawners = new Set(files.filter(({ moduleId }) => startsProcesses(moduleId)));
-    return (await super.sort(files)).toSorted((a, b) => Number(spawners.has(b)) - Number(spawners.has(a)));
+    return (await super.sort(files)).sort((a, b) => Number(spawners.has(b)) - Number(spawners.has(a)));
   }
 }
 
@@ -51,7 +51,7 @@ export default defineConfig({
     // Node.js strips a thread's types with WebAssembly, and V8 can crash when it frees that code across threads.
     execArgv: ['--no-wasm-code-gc'],
     watch: false,
-    setupFiles: [`${import.meta.dirname}/vitest.setup.ts`],
+    setupFiles: [`${import.meta.dirname}/vitest.setup.ts`, `${import.meta.dirname}/tools/suite/src/file-cpu-meter.ts`],
     // These only end a test that hangs. No test may depend on how fast the machine is.
     testTimeout: 120_000,
     hookTimeout: 120_000,
