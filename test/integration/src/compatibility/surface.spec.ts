@@ -14,7 +14,12 @@ const REMOVED_FIELDS = `JoiningMachine.follows_encryption ListProblemsRequest.ne
   NodeDescription.mounts_projects
   ProxyDescription.probes_ports ProxyDescription.extended_options ProxyDescription.maintenance_pages`.split(/\s+/);
 
-const isRemoved = (line: string) => REMOVED_FIELDS.some((name) => line.startsWith(`field skep.v1.${name} `));
+/** Each has its upgrade step in the changelog. */
+const REMOVED_FLAGS = ['stack config --send-files', 'stack deploy --no-send-files', 'stack plan --no-send-files'];
+
+const isRemoved = (line: string) =>
+  REMOVED_FIELDS.some((name) => line.startsWith(`field skep.v1.${name} `)) ||
+  REMOVED_FLAGS.some((flag) => line === `flag swarmctl ${flag}`);
 
 let offered = new Set<string>();
 beforeAll(async () => {
@@ -31,8 +36,7 @@ describe.each(RELEASES)('compared with release $name, this build', (release) => 
   });
 
   it.each(KINDS)('still offers every %s of the release', (kind) => {
-    expect(released.filter((line) => line.startsWith(`${kind} `) && !offered.has(line) && !isRemoved(line))).toEqual(
-      [],
-    );
+    const missing = released.filter((line) => line.startsWith(`${kind} `) && !offered.has(line));
+    expect(missing.filter((line) => !isRemoved(line))).toEqual([]);
   });
 });
