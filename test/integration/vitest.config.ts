@@ -16,10 +16,10 @@ export default defineConfig({
     globalSetup: ['src/global-setup.ts'],
     sequence: { sequencer: SlowestFirst },
     setupFiles: ['src/setup.ts'],
+    tags: [{ name: 'release', description: 'A further case of a feature whose whole path the full suite tests.' }],
     // Each file has a lab of its own, which shares nothing with others but the kernel and its processors, and waits for
-    // something to happen nearly half of the time. Two files at once take half as long as one after the other; more
-    // would measure the machine.
-    maxWorkers: isReleaseSuite ? 1 : 2,
+    // something to happen nearly half of the time. Three files at once keep two cores busy.
+    maxWorkers: 3,
     pool: 'forks',
     // An older dockerd runs its own program several times for each container. With Go's default, garbage collection
     // takes about a third of each run.

@@ -1,27 +1,57 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { ROOT } from './program.ts';
-import type { FileResult } from './run-report.ts';
-import { INTEGRATION } from './subjects.ts';
+// The table of times that ends a run, and that --record keeps in ../durations.
+import { type FileResult, LAB_STEP, type SuiteResult } from './run-report.ts';
 
-const DIRECTORY = `${ROOT}/${INTEGRATION}`;
-const FILE = `${DIRECTORY}/durations.txt`;
-const HEADER = 'wall s  CPU s  file';
+/** How many of a step's files are listed with it. */
+const SLOWEST_COUNT = 5;
 
-/** Prints the times of the lab's files, slowest first. `records` also updates the table by which a run orders them. */
-export function reportDurations(results: readonly FileResult[], { records }: { readonly records: boolean }): void {
-  const complete = results.filter(({ failures, skipReasons }) => failures.length + skipReasons.length === 0);
-  const rows = complete.map(
-    ({ file, wallSeconds, cpuSeconds }) =>
-      `${wallSeconds.toFixed().padStart(6)} ${(cpuSeconds?.toFixed() ?? '-').padStart(6)}  ${file}`,
-  );
-  if (rows.length > 1) process.stdout.write(`\n${toTable(rows)}`);
-  if (!records) return;
-  const fileOf = (row: string): string => row.slice(HEADER.indexOf('file'));
-  const recorded = readFileSync(FILE, 'utf8').trimEnd().split('\n').slice(1);
-  const latest = new Map([...recorded, ...rows].map((row) => [fileOf(row), row]));
-  writeFileSync(FILE, toTable([...latest.values()].filter((row) => existsSync(`${DIRECTORY}/${fileOf(row)}`))));
+export interface Duration {
+  /** In a record: "total", a step, or a step and one of its files. */
+  readonly name: string;
+  readonly wallSeconds: number;
+  readonly cpuSeconds?: number | undefined;
 }
 
-function toTable(rows: readonly string[]): string {
-  return `${[HEADER, ...rows.toSorted((a, b) => Number.parseFloat(b) - Number.parseFloat(a))].join('\n')}\n`;
+export function toTable(durations: readonly Duration[]): string[] {
+  const cell = (seconds: number | undefined): string => (seconds?.toFixed() ?? '-').padStart(6);
+  return ['wall s  CPU s', ...durations.map((row) => `${cell(row.wallSeconds)} ${cell(row.cpuSeconds)}  ${row.name}`)];
+}
+
+export function parseTable(text: string): Duration[] {
+  return [...text.matchAll(/^ *(\d+) +(\d+|-) {2}(.*\S)/gm)].map(([, wall, cpu, name = '']) => ({
+    name,
+    wallSeconds: Number(wall),
+    cpuSeconds: cpu === '-' ? undefined : Number(cpu),
+  }));
+}
+
+export function slowestOf(files: readonly FileResult[] = []): FileResult[] {
+  return files.toSorted(slowestFirst).slice(0, SLOWEST_COUNT);
+}
+
+/** The lab's files that have run whole. The time of any other says nothing. */
+export function labFilesOf({ steps }: SuiteResult): Duration[] {
+  const files = steps.find(({ name }) => name === LAB_STEP)?.files ?? [];
+  return files
+    .filter(({ failures, skipReasons }) => failures.length + skipReasons.length === 0)
+    .map((file) => ({ ...file, name: `${LAB_STEP} ${file.file}` }));
+}
+
+/** Each step with its slowest files, and then every file of the lab, because a run starts those in this order. */
+export function toRecord(result: SuiteResult): Duration[] {
+  const steps = result.steps.flatMap((step) => [
+    step,
+    ...slowestOf(step.name === LAB_STEP ? [] : step.files).map((one) => ({ ...one, name: `${step.name} ${one.file}` })),
+  ]);
+  return withLabFiles([{ ...result, name: 'total' }, ...steps], result);
+}
+
+/** For a run of some subjects, whose steps and total are not those of the suite. */
+export function withLabFiles(record: readonly Duration[], result: SuiteResult): Duration[] {
+  const isLabFile = ({ name }: Duration): boolean => name.startsWith(`${LAB_STEP} `);
+  const latest = new Map([...record.filter(isLabFile), ...labFilesOf(result)].map((file) => [file.name, file]));
+  return [...record.filter((row) => !isLabFile(row)), ...[...latest.values()].toSorted(slowestFirst)];
+}
+
+function slowestFirst(a: Omit<Duration, 'name'>, b: Omit<Duration, 'name'>): number {
+  return b.wallSeconds - a.wallSeconds;
 }

@@ -1,5 +1,9 @@
 // "npm test", "npm run test:full" and "npm run test:release". It runs from source, because nothing is built yet.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { forgetClientSettings, LabError } from '@skep/testing';
+import { describeOverruns } from './budget.ts';
+import { parseTable, toRecord, toTable, withLabFiles } from './durations.ts';
+import { ROOT } from './program.ts';
 import type { Suite } from './subjects.ts';
 import { runSuite, subjectsOf } from './suite-run.ts';
 import { summarize } from './summary.ts';
@@ -14,7 +18,7 @@ function helpOf(suite: Suite): string {
   const lists = Object.entries(COMMANDS).map(([one, command]) => `  ${command}: ${subjectsOf(one as Suite).join(' ')}`);
   return `Usage: ${COMMANDS[suite]} -- [--record] [SUBJECT...]
 
-  --record   write the times of the lab's files to test/integration/durations.txt
+  --record   if the run passes, write its times to tools/suite/durations
 
 Subjects:
 ${lists.join('\n')}
@@ -33,9 +37,15 @@ async function main(suite: Suite, args: readonly string[]): Promise<number> {
     return 2;
   }
   forgetClientSettings();
-  const steps = await runSuite({ suite, subjects, records: args.includes('--record') });
+  const result = await runSuite(suite, subjects);
+  const recordFile = `${ROOT}/tools/suite/durations/${suite}.txt`;
+  const recorded = parseTable(readFileSync(recordFile, 'utf8'));
   const failsOnSkip = !['', 'false', '0'].includes(process.env['SKEP_FAIL_ON_SKIP'] ?? '');
-  const { text, hasPassed } = summarize(steps, { seconds: process.uptime(), failsOnSkip });
+  const { text, hasPassed } = summarize(result, { failsOnSkip, overruns: describeOverruns(result, recorded) });
+  if (hasPassed && args.includes('--record')) {
+    const record = subjects.length === 0 ? toRecord(result) : withLabFiles(recorded, result);
+    writeFileSync(recordFile, `${toTable(record).join('\n')}\n`);
+  }
   process.stdout.write(text);
   return hasPassed ? 0 : 1;
 }

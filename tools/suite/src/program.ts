@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { parseShellTimes } from './cpu-time.ts';
 
 export const ROOT = path.resolve(import.meta.dirname, '../../..');
 
@@ -10,33 +11,40 @@ export interface ProgramOptions {
   /** Relative to the checkout. */
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** Runs at a low priority, and prints its output in one piece when it has ended. */
+  /** Runs beside another program, and therefore prints its output in one piece when it has ended. */
   readonly isBackground?: boolean;
 }
 
-/** Returns the program's exit code, or null if a signal ended it. */
-export async function runProgram(argv: readonly string[], options: ProgramOptions = {}): Promise<number | null> {
-  const run = async (
-    [program = '', ...args]: readonly string[],
-    output: number | 'inherit',
-  ): Promise<number | null> => {
-    const cwd = path.resolve(ROOT, options.cwd ?? '');
-    const env = { ...process.env, ...options.env };
-    const child = spawn(program, args, { cwd, env, stdio: ['ignore', output, output] });
+export interface ProgramExit {
+  /** 128 or more if a signal ended it. */
+  readonly exitCode: number | null;
+  /** Of the program and of all that it has waited for. */
+  readonly cpuSeconds: number;
+}
+
+/** Node.js cannot ask for the CPU time of a child, but a shell can. It writes that to the file $0. */
+const MEASURED = '"$@"; code=$?; times > "$0"; exit $code';
+
+export function runProgram(argv: readonly string[], options: ProgramOptions = {}): Promise<ProgramExit> {
+  return withTemporaryDirectory(async (directory) => {
+    const [log, times] = [`${directory}/log`, `${directory}/times`];
+    const output = options.isBackground === true ? openSync(log, 'a') : 'inherit';
+    const child = spawn('sh', ['-c', MEASURED, times, ...argv], {
+      cwd: path.resolve(ROOT, options.cwd ?? ''),
+      env: { ...process.env, ...options.env },
+      stdio: ['ignore', output, output],
+    });
     await once(child, 'exit');
-    return child.exitCode;
-  };
-  if (options.isBackground !== true) return await run(argv, 'inherit');
-  return await withTemporaryFile(async (file) => {
-    const output = openSync(file, 'a');
-    const code = await run(['nice', '-n', '10', ...argv], output).finally(() => closeSync(output));
-    process.stdout.write(readFileSync(file));
-    return code;
+    if (output !== 'inherit') {
+      closeSync(output);
+      process.stdout.write(readFileSync(log));
+    }
+    return { exitCode: child.exitCode, cpuSeconds: parseShellTimes(readFileSync(times, 'utf8')) };
   });
 }
 
-/** Gives `work` the path of a file that does not exist yet, and removes it afterwards. */
-export async function withTemporaryFile<T>(work: (file: string) => Promise<T>): Promise<T> {
+/** Gives `work` an empty directory, and removes it afterwards. */
+export async function withTemporaryDirectory<T>(work: (directory: string) => Promise<T>): Promise<T> {
   const directory = mkdtempSync(`${tmpdir()}/skep-suite-`);
-  return await work(`${directory}/file`).finally(() => rmSync(directory, { recursive: true }));
+  return await work(directory).finally(() => rmSync(directory, { recursive: true }));
 }

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import type { Reporter, TestCase, TestModule, TestRunEndReason, TestSpecification } from 'vitest/node';
 import type { FileResult, RunReport } from './run-report.ts';
+import { RELEASE_TAG } from './subjects.ts';
 
 /** Writes a RunReport to the file that SKEP_RUN_REPORT names. */
 export default class RunReporter implements Reporter {
@@ -39,7 +40,9 @@ function toFileResult(module: TestModule): FileResult {
     file: module.relativeModuleId,
     passedCount: [...children.allTests('passed')].length,
     failedCount: places.filter(({ errors = [] }) => errors.length > 0).length,
-    skipReasons: [...children.allTests('skipped')].map((test) => skipReasonOf(test) ?? unexplained),
+    skipReasons: [...children.allTests('skipped')]
+      .filter((test) => !isLeftToRelease(test))
+      .map((test) => skipReasonOf(test) ?? unexplained),
     failures,
     wallSeconds: (setupDuration + collectDuration + duration) / 1_000,
     cpuSeconds: (module.meta() as Pick<FileResult, 'cpuSeconds'>).cpuSeconds,
@@ -49,4 +52,9 @@ function toFileResult(module: TestModule): FileResult {
 function skipReasonOf(test: TestCase): string | undefined {
   const { note } = test.result() as { readonly note?: string };
   return note ?? (test.meta() as { readonly skipReason?: string }).skipReason;
+}
+
+/** Such a test is part of another suite, so this one has not skipped it. */
+function isLeftToRelease({ tags }: TestCase): boolean {
+  return process.env['SKEP_SUITE'] === 'full' && tags.includes(RELEASE_TAG);
 }

@@ -13,7 +13,7 @@ export interface FileResult {
   /** Of its tests and hooks, in order. */
   readonly failures: readonly Failure[];
   readonly wallSeconds: number;
-  /** Measured for the lab's files only. */
+  /** Undefined if the file's tests did not run, or the machine cannot tell. */
   readonly cpuSeconds?: number | undefined;
 }
 
@@ -27,10 +27,26 @@ export interface RunReport {
 /** How one step of a suite ended. */
 export interface Outcome {
   readonly hasPassed: boolean;
+  readonly cpuSeconds: number;
   /** The last result of each test file. */
   readonly files?: readonly FileResult[];
   /** The first result of each file that ran twice. */
   readonly retried?: readonly FileResult[];
   /** Why it did not run. */
   readonly skipReason?: string;
+}
+
+export interface StepResult extends Outcome {
+  readonly name: string;
+  readonly wallSeconds: number;
+}
+
+/** The name of the step that runs the files of test/integration. */
+export const LAB_STEP = 'lab';
+
+export interface SuiteResult {
+  readonly steps: readonly StepResult[];
+  readonly wallSeconds: number;
+  /** Of the whole machine, so it includes the containers and whatever else has run meanwhile. */
+  readonly cpuSeconds: number;
 }

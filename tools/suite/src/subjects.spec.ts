@@ -1,10 +1,13 @@
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ROOT } from './program.ts';
 import { labSubjects } from './subjects.ts';
 
-it('gives each file of the lab to one suite', () => {
+const filesOf = (suite) => [...labSubjects(suite).values()].flat();
+
+it('gives each file of the lab to one suite, and one with tags also to the release suite', () => {
   const files = globSync('**/*.spec.ts', { cwd: `${ROOT}/test/integration`, exclude: ['node_modules'] });
-  const given = ['quick', 'full', 'release'].flatMap((suite) => [...labSubjects(suite).values()].flat());
-  expect(given.sort()).toEqual(files.sort());
+  const tagged = files.filter((file) => /\btags: [['"]/.test(readFileSync(`${ROOT}/test/integration/${file}`, 'utf8')));
+  expect(['quick', 'full', 'release'].flatMap(filesOf).sort()).toEqual([...files, ...tagged].sort());
+  expect(filesOf('release')).toEqual(expect.arrayContaining(tagged));
 });

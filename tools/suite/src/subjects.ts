@@ -1,10 +1,13 @@
 // Which of the lab's files belong to which suite. A subject is a folder of test/integration/src.
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { ROOT } from './program.ts';
 
 export type Suite = 'quick' | 'full' | 'release';
 
 export const INTEGRATION = 'test/integration';
+
+/** Marks the tests of a file that the full suite leaves out. */
+export const RELEASE_TAG = 'release';
 
 /** Every other folder is part of the full suite, so that no new one is left out. */
 const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = {
@@ -12,24 +15,65 @@ const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = {
   installers: 'release',
   machines: 'release',
   package: 'release',
+  soak: 'release',
 };
 
-/** Files that take minutes each: tests of old releases, of a way to set a cluster up, and at a larger scale. */
+/** The files of other folders that belong to the release suite. */
 const RELEASE_FILES = [
-  'src/compatibility/recorded-state.spec.ts',
-  'src/compatibility/rolling-upgrade.spec.ts',
-  'src/runbooks/lost-machines.spec.ts',
-  'src/services/thirty-replicas.spec.ts',
-  'src/stacks/swarm-import.spec.ts',
-];
+  // Old releases, ways to set a cluster up, and large clusters.
+  'compatibility/recorded-state',
+  'compatibility/rolling-upgrade',
+  'runbooks/lost-machines',
+  'services/large-services',
+  'services/thirty-replicas',
+  'stacks/swarm-import',
+  // Matrices of engines, options and generated inputs.
+  'engines/containerd-store',
+  'engines/current-engine',
+  'engines/userns-remap',
+  'images/image-transfer',
+  'network/c-libraries',
+  'network/data-plane-convergence',
+  'network/data-plane-options',
+  'network/reachability',
+  'stacks/compose-differential',
+  // Further cases of a feature whose whole path another file tests.
+  'dashboard/dashboard-state',
+  'dashboard/dashboard-views',
+  'databases/mysql',
+  'databases/postgres',
+  'docker-api/docker-containers',
+  'docker-api/docker-discovery',
+  'images/engines-and-images',
+  'lab/demo',
+  'monitoring/deploy',
+  'network/encrypted-networks',
+  'network/virtual-ip',
+  'services/service-logs',
+  'stacks/builds',
+  'stacks/clock-steps',
+  'stacks/release-output',
+  'stacks/stacks',
+  'volumes/dump-scripts',
+  'volumes/restore-checks',
+  'volumes/vanishing-files',
+  // Checks of the lab itself.
+  'lab/debian-packages',
+  'lab/lab',
+  'lab/probe',
+].map((name) => `src/${name}.spec.ts`);
+
+const folderOf = (file: string): string => file.split('/')[1] ?? '';
+
+/** A file with tagged tests is in two suites. The release suite runs all of it, because tests build on earlier ones. */
+function suitesOf(file: string): readonly Suite[] {
+  const suite = RELEASE_FILES.includes(file) ? 'release' : (SUITE_OF_FOLDER[folderOf(file)] ?? 'full');
+  const hasTag = readFileSync(`${ROOT}/${INTEGRATION}/${file}`, 'utf8').includes(`tags: '${RELEASE_TAG}'`);
+  return hasTag ? [suite, 'release'] : [suite];
+}
 
 /** The files of each subject, relative to INTEGRATION. */
 export function labSubjects(suite: Suite): ReadonlyMap<string, readonly string[]> {
-  const folderOf = (file: string): string => file.split('/')[1] ?? '';
-  const suiteOf = (file: string): Suite =>
-    RELEASE_FILES.includes(file) ? 'release' : (SUITE_OF_FOLDER[folderOf(file)] ?? 'full');
-  const files = globSync('src/**/*.spec.ts', { cwd: `${ROOT}/${INTEGRATION}` }).filter(
-    (file) => suiteOf(file) === suite,
-  );
-  return Map.groupBy(files.sort(), folderOf);
+  const files = globSync('src/**/*.spec.ts', { cwd: `${ROOT}/${INTEGRATION}` });
+  return Map.groupBy(files.filter((file) => suitesOf(file).includes(suite)).sort(), folderOf);
 }

@@ -1,20 +1,26 @@
 import { expect, it } from 'vitest';
 import { summarize } from './summary.ts';
 
-const file = { file: 'a.spec.ts', passedCount: 7, failedCount: 0, skipReasons: [], failures: [] };
-const unit = { name: 'unit', seconds: 61, hasPassed: true, files: [{ ...file, skipReasons: ['No wg.', 'No wg.'] }] };
-const lab = { name: 'real engines', seconds: 0, hasPassed: true, skipReason: 'No root.' };
+const times = { wallSeconds: 60.6, cpuSeconds: 99 };
+const file = { file: 'a.spec.ts', passedCount: 7, failedCount: 0, skipReasons: [], failures: [], wallSeconds: 3 };
+const unit = { ...times, name: 'unit', hasPassed: true, files: [{ ...file, skipReasons: ['No wg.', 'No wg.'] }] };
+const lab = { name: 'lab', wallSeconds: 0, cpuSeconds: 0, hasPassed: true, skipReason: 'No root.' };
+const runOf = (...steps) => ({ steps, wallSeconds: 119.6, cpuSeconds: 200 });
 
-it('counts what passed, and says what was skipped and why', () => {
-  expect(summarize([unit, lab], { seconds: 119.6, failsOnSkip: false })).toEqual({
+it('counts what passed, and says what took how long, and what was skipped and why', () => {
+  expect(summarize(runOf(unit, lab), { failsOnSkip: false, overruns: ['Over budget.'] })).toEqual({
     hasPassed: true,
     text: `
-   1:01  unit: 7 passed
-   0:00  real engines: skipped
-   2:00  total
+wall s  CPU s
+    61     99  unit: 7 passed
+     3      -    a.spec.ts
+     0      0  lab: skipped
+   120    200  total
+
+Over budget.
 
 Skipped 1: No root.
-  real engines
+  lab
 Skipped 2: No wg.
   a.spec.ts
 
@@ -28,14 +34,14 @@ it.each([
   ['a skipped step', lab, false],
   ['no skip', { ...unit, files: [file] }, true],
 ])('judges a run with %s where skips are refused', (_what, step, hasPassed) => {
-  expect(summarize([{ ...unit, files: [file] }, step], { seconds: 1, failsOnSkip: true }).hasPassed).toBe(hasPassed);
+  expect(summarize(runOf({ ...unit, files: [file] }, step), { failsOnSkip: true }).hasPassed).toBe(hasPassed);
 });
 
 it('fails if every test was skipped', () => {
-  expect(summarize([lab], { seconds: 1, failsOnSkip: false }).hasPassed).toBe(false);
+  expect(summarize(runOf(lab), { failsOnSkip: false }).hasPassed).toBe(false);
 });
 
 it('counts a step that failed without a failing test', () => {
-  const summary = summarize([{ ...unit, files: [file], hasPassed: false }], { seconds: 1, failsOnSkip: false });
+  const summary = summarize(runOf({ ...unit, files: [file], hasPassed: false }), { failsOnSkip: false });
   expect(summary).toEqual({ hasPassed: false, text: expect.stringMatching(/unit: FAILED[^]*7 passed, 1 failed/) });
 });

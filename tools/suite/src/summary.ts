@@ -1,9 +1,5 @@
-import type { FileResult, Outcome } from './run-report.ts';
-
-export interface StepResult extends Outcome {
-  readonly name: string;
-  readonly seconds: number;
-}
+import { type Duration, slowestOf, toTable } from './durations.ts';
+import type { FileResult, Outcome, StepResult, SuiteResult } from './run-report.ts';
 
 export interface Summary {
   readonly text: string;
@@ -15,8 +11,8 @@ export interface Summary {
  * test as one failure.
  */
 export function summarize(
-  steps: readonly StepResult[],
-  { seconds, failsOnSkip }: { readonly seconds: number; readonly failsOnSkip: boolean },
+  { steps, ...whole }: SuiteResult,
+  { failsOnSkip, overruns = [] }: { readonly failsOnSkip: boolean; readonly overruns?: readonly string[] },
 ): Summary {
   const files = steps.flatMap((step) => step.files ?? []);
   const skips = [
@@ -31,7 +27,8 @@ export function summarize(
   const isRefused = skips.length > 0 && (failsOnSkip || passedCount === 0);
   const paragraphs = [
     ...steps.flatMap(({ retried = [] }) => retried.map(describeRetry)),
-    [...steps.map((step) => row(step.seconds, `${step.name}: ${verdictOf(step)}`)), row(seconds, 'total')],
+    toTable([...steps.flatMap(describeTimes), { ...whole, name: 'total' }]),
+    overruns,
     files.filter(({ failures }) => failures.length > 0).map(({ file }) => `Failed: ${file}`),
     [...Map.groupBy(skips, ({ reason }) => reason)].flatMap(([reason, skipped]) => [
       `Skipped ${skipped.length}: ${reason}`,
@@ -48,6 +45,13 @@ function describeRetry({ file, failures: [first] }: FileResult): string[] {
   return [`Retried: ${file}`, `Its first failure, in ${first?.where}:`, first?.details.trimEnd() ?? ''];
 }
 
+function describeTimes(step: StepResult): Duration[] {
+  return [
+    { ...step, name: `${step.name}: ${verdictOf(step)}` },
+    ...slowestOf(step.files).map((file) => ({ ...file, name: `  ${file.file}` })),
+  ];
+}
+
 function verdictOf({ hasPassed, skipReason, files }: Outcome): string {
   if (skipReason !== undefined) return 'skipped';
   if (!hasPassed) return 'FAILED';
@@ -56,9 +60,4 @@ function verdictOf({ hasPassed, skipReason, files }: Outcome): string {
 
 function total(files: readonly FileResult[] = [], key: 'passedCount' | 'failedCount'): number {
   return files.reduce((count, file) => count + file[key], 0);
-}
-
-function row(exactSeconds: number, text: string): string {
-  const seconds = Math.round(exactSeconds);
-  return `${String(Math.floor(seconds / 60)).padStart(4)}:${String(seconds % 60).padStart(2, '0')}  ${text}`;
 }

@@ -9,13 +9,15 @@ import { computeRetry } from './retry-decision.ts';
 const HERE = import.meta.dirname;
 
 const CONFIG = `
-  const tags = [{ name: 'wg', ...${JSON.stringify(skipUnless(false, 'No wg.'))} }];
+  const tags = [{ name: 'wg', ...${JSON.stringify(skipUnless(false, 'No wg.'))} }, { name: 'release' }];
   export default { cacheDir: 'cache', test: { tags } };`;
 
 const RUN = `
   import { summarize } from '${HERE}/summary.ts';
   import { runVitestWithRetry } from '${HERE}/vitest-run.ts';
-  const { text, hasPassed } = summarize([await runVitestWithRetry([], { cwd: process.cwd() })], {});
+  const options = { cwd: process.cwd(), env: { SKEP_SUITE: 'full' } };
+  const outcome = await runVitestWithRetry([], ['--tagsFilter=!release'], options);
+  const { text, hasPassed } = summarize({ steps: [outcome] }, {});
   console.log(text);
   process.exitCode = hasPassed ? 0 : 1;`;
 
@@ -61,6 +63,12 @@ describe('the suite', () => {
     });
     const reasons = /No wg[^]*Needs helm[^]*Wrong store[^]*gives no reason[^]*1 passed, 0 failed, 4 skipped/;
     expect([code, stdout]).toEqual([0, expect.stringMatching(reasons)]);
+  });
+
+  it('leaves a tagged test to the release suite, also in a retry, and counts no skip for it', async () => {
+    const a = `${FLAKY} it('is a further case', { tags: 'release' }, () => { throw new Error('ran'); });`;
+    const stdout = expect.stringContaining('\n1 passed, 0 failed, 0 skipped\n');
+    expect(await runSuite({ a })).toEqual({ code: 0, tries: 'aa', stdout });
   });
 
   it('fails if the file fails again', async () => {

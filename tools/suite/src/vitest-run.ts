@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { type ProgramOptions, ROOT, runProgram, withTemporaryFile } from './program.ts';
+import { type ProgramOptions, ROOT, runProgram, withTemporaryDirectory } from './program.ts';
 import { computeRetry } from './retry-decision.ts';
 import type { Outcome, RunReport } from './run-report.ts';
 
@@ -12,11 +12,12 @@ interface VitestRun extends Outcome {
 }
 
 export function runVitest(args: readonly string[], options: ProgramOptions = {}): Promise<VitestRun> {
-  return withTemporaryFile(async (file) => {
+  return withTemporaryDirectory(async (directory) => {
+    const file = `${directory}/report.json`;
     const env = { ...options.env, SKEP_RUN_REPORT: file };
-    const exitCode = await runProgram([...VITEST, ...REPORTERS, ...args], { ...options, env });
+    const exit = await runProgram([...VITEST, ...REPORTERS, ...args], { ...options, env });
     const report = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as RunReport) : undefined;
-    return { exitCode, report, hasPassed: exitCode === 0 && report !== undefined, files: report?.files ?? [] };
+    return { ...exit, report, hasPassed: exit.exitCode === 0 && report !== undefined, files: report?.files ?? [] };
   });
 }
 
@@ -24,18 +25,26 @@ export function runVitest(args: readonly string[], options: ProgramOptions = {})
  * A cluster's tests build on the ones before them, so none is retried by itself. A file that fails runs once more from
  * its start, unless retry-decision.ts refuses that.
  */
-export async function runVitestWithRetry(files: readonly string[], options: ProgramOptions): Promise<Outcome> {
-  const first = await runVitest(files, options);
+export async function runVitestWithRetry(
+  files: readonly string[],
+  flags: readonly string[],
+  options: ProgramOptions,
+): Promise<Outcome> {
+  const first = await runVitest([...flags, ...files], options);
   if (first.hasPassed) return first;
   const decision = computeRetry(first.exitCode, first.report);
   if ('refusal' in decision) {
     process.stdout.write(`\nNot retried: ${decision.refusal}.\n`);
     return first;
   }
-  const second = await runVitest(decision.files, { ...options, env: { ...options.env, SKEP_BUILD_AHEAD: 'false' } });
+  const second = await runVitest([...flags, ...decision.files], {
+    ...options,
+    env: { ...options.env, SKEP_BUILD_AHEAD: 'false' },
+  });
   const results = first.files ?? [];
   return {
     hasPassed: second.hasPassed,
+    cpuSeconds: first.cpuSeconds + second.cpuSeconds,
     files: results.map((result) => second.files?.find(({ file }) => file === result.file) ?? result),
     retried: results.filter(({ file }) => decision.files.includes(file)),
   };

@@ -94,7 +94,7 @@ describe('the dashboard', () => {
     await snapshot('stacks');
   });
 
-  it.each(['late', 'never'])('keeps what was typed if the editor loads %s', async (when) => {
+  it.each(['late', 'never'])('keeps what was typed if the editor loads %s', { tags: 'release' }, async (when) => {
     const other = await page.context().newPage();
     const requested = Promise.withResolvers();
     await other.route('**/code-mirror-*.js', requested.resolve);
@@ -238,7 +238,7 @@ describe('the dashboard', () => {
     await see('No tasks', page.getByRole('article', { name: 'w1' }));
   });
 
-  it('names the volume and the node that a task waits for, and the ways out', async () => {
+  it('names the volume and the node that a task waits for, and the ways out', { tags: 'release' }, async () => {
     const flags = ['--no-resolve-image', '--stop-grace-period=0s', '--update-monitor=1s', '--mount=src=rows,dst=/rows'];
     await root('service', 'create', '--name=db', ...flags, 'skep/web:1');
     await root('service', 'scale', 'db=0');
@@ -283,7 +283,7 @@ describe('the dashboard', () => {
     await snapshot('audit');
   });
 
-  it('offers the rollback of a failed update first, with the last lines of the task', async () => {
+  it('offers the rollback of a failed update first, with the last lines of the task', { tags: 'release' }, async () => {
     // All on one stream, because the engine does not keep the order between stdout and stderr.
     const script = 'if [ -n "$BAD" ]; then seq 30 >&2; echo no database >&2; exit 3; fi; seq 3000; sleep 3600';
     const flags = ['--no-resolve-image', '--stop-grace-period=0s', '--restart-delay=1h', '--update-monitor=1s'];
@@ -302,7 +302,7 @@ describe('the dashboard', () => {
     await see('The last update was rolled back');
   });
 
-  it('draws only a part of a long log or table, and reaches all of it', async () => {
+  it('draws only a part of a long log or table, and reaches all of it', { tags: 'release' }, async () => {
     const [task] = await fixture.running('api', 1);
     await visit(`/tasks/${task.id}/logs?tail=5000`);
     const log = page.getByRole('log');
@@ -333,7 +333,7 @@ describe('the dashboard', () => {
     await see('later');
   });
 
-  it('shows the output of a service that was removed', async () => {
+  it('shows the output of a service that was removed', { tags: 'release' }, async () => {
     await root('service', 'create', '--name', 'brief', '--mode', 'replicated-job', 'skep/web:1', 'echo', 'last words');
     await root('service', 'rm', 'brief');
     await link('Events').click();

@@ -110,7 +110,7 @@ describe('the backups of a whole stack', needsPrograms(PROGRAMS), () => {
     expect(await must('stack', 'backups', 'shop')).toMatch(/release 2 +pgdata, uploads .* yes\n/);
   });
 
-  it('fills another stack, and removes that with its volumes', async () => {
+  it('fills another stack, and removes that with its volumes', { tags: 'release' }, async () => {
     await deploy(1, 'staging');
     await must('stack', 'restore', '--from', 'shop', '--yes', 'staging');
     expectIntact("the other stack's data", await contents('staging'), SAVED);

@@ -276,7 +276,7 @@ describe("the encryption of all containers' traffic", () => {
     ['input', 'iifname "skw*" udp dport 7789 drop', 'to w2'],
     ['output', 'oifname "skw*" drop', 'from node w2'],
     ['input', 'iifname "skw*" meta length > 1000 drop', 'to w2'],
-  ])("loses no traffic to a node's %s rule %s", async (hook, rule, way) => {
+  ])("loses no traffic to a node's %s rule %s", { tags: 'release' }, async (hook, rule, way) => {
     const load = await underLoad(async () => {
       await run('w2', 'nft', `table ip inner { chain c { type filter hook ${hook} priority 0; ${rule}; }; }`);
       const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
@@ -288,7 +288,9 @@ describe("the encryption of all containers' traffic", () => {
     expectIntact('datagrams', load.sent - load.lost, load.sent);
   });
 
-  it("is turned off again if a node's firewall drops only real traffic inside the tunnels", async () => {
+  it("is turned off again if a node's firewall drops only real traffic inside the tunnels", {
+    tags: 'release',
+  }, async () => {
     // The probe before traffic moves is recognised by its first word, 58 bytes after the start of the UDP header.
     const rule = `iifname "skw*" udp dport 7789 @th,464,32 != 0x${Buffer.from('alte').toString('hex')} drop`;
     await run('w2', 'nft', `table ip inner { chain input { type filter hook input priority 0; ${rule}; }; }`);
@@ -298,7 +300,7 @@ describe("the encryption of all containers' traffic", () => {
     expect(await encryption()).toBe('off');
   });
 
-  it("works either way behind nodes' firewalls that have the manual's rules", async () => {
+  it("works either way behind nodes' firewalls that have the manual's rules", { tags: 'release' }, async () => {
     const guide = await readFile(new URL('../../../../docs/guides/published-ports.md', import.meta.url), 'utf8');
     const closed = (hook) => `chain ${hook} { type filter hook ${hook} priority 0; policy drop;`;
     const own = 'iif lo accept; ct state established,related accept; tcp dport 80 accept';
@@ -327,7 +329,7 @@ describe("the encryption of all containers' traffic", () => {
     await finishTransfers();
   });
 
-  it('stays on, and loses no traffic, if the port for clear text has been closed', async () => {
+  it('stays on, and loses no traffic, if the port for clear text has been closed', { tags: 'release' }, async () => {
     const load = await underLoad(async () => {
       const { code, stderr } = await withClosedPort('w2', 7789, () =>
         fixture.cluster.swarmctl(['cluster', 'update', '--no-encrypt']),
@@ -340,7 +342,7 @@ describe("the encryption of all containers' traffic", () => {
     await swarmctl('cluster', 'update', '--encrypt');
   });
 
-  it('covers a node that joins on a link of 1,400 bytes from its first packet', async () => {
+  it('covers a node that joins on a link of 1,400 bytes from its first packet', { tags: 'release' }, async () => {
     await run('w3', 'ip', 'link', 'set', 'eth0', 'mtu', '1400');
     await restart('w3');
     let newcomer;
@@ -358,7 +360,9 @@ describe("the encryption of all containers' traffic", () => {
     await swarmctl('service', 'rm', 'newcomer');
   });
 
-  it("has the doctor show handshakes and name WireGuard's closed ports, but not VXLAN's", async () => {
+  it("has the doctor show handshakes and name WireGuard's closed ports, but not VXLAN's", {
+    tags: 'release',
+  }, async () => {
     await swarmctl('node', 'update', '--availability', 'pause', 'w3');
     const table = await withClosedPort('w3', 7789, () => swarmctl('doctor', 'network', '--duration', '1s'));
     expect(table.match(/^w\d +w\d .* \d+ s ago$/gm)).toHaveLength(6);
@@ -370,7 +374,9 @@ describe("the encryption of all containers' traffic", () => {
     expect(await withClosedPort('w3', 7790, diagnose)).toMatchObject([broken, broken]);
   });
 
-  it("shows nothing during a rotation of keys, a worker's restart and the death of WireGuard", async () => {
+  it("shows nothing during a rotation of keys, a worker's restart and the death of WireGuard", {
+    tags: 'release',
+  }, async () => {
     const slotsOf = async (name) => (await nodeNamed(name)).description.encryption.keys.map(({ slot }) => slot);
     const seen = await captured(async () => {
       const load = await underLoad(async () => {
@@ -403,7 +409,7 @@ describe("the encryption of all containers' traffic", () => {
     expectIntact('datagrams', load.sent - load.lost, load.sent);
   });
 
-  it('gives no task to a node that has lost WireGuard, and says why', async () => {
+  it('gives no task to a node that has lost WireGuard, and says why', { tags: 'release' }, async () => {
     const bin = `${node('w3').host.directory}/bin`;
     const links = `IFS=:; for directory in $PATH; do ln -s "$directory"/* ${bin}/ 2> /dev/null; done`;
     await run('w3', 'sh', '-c', `mkdir ${bin}; ${links}; rm ${bin}/wg`);
@@ -417,7 +423,9 @@ describe("the encryption of all containers' traffic", () => {
     expect(await run('w3', 'bridge', 'fdb', 'show', 'dev', 'skep-ing0')).not.toContain('dst');
   });
 
-  it('comes back on a node with an empty kernel and no manager, and survives a restore', async () => {
+  it('comes back on a node with an empty kernel and no manager, and survives a restore', {
+    tags: 'release',
+  }, async () => {
     const backup = `${node('m1').host.directory}/cluster.backup`;
     const passphrase = { SKEP_BACKUP_PASSPHRASE: 'a passphrase for this test' };
     await fixture.cluster.mustSwarmctl(['cluster', 'backup', backup], undefined, passphrase);
@@ -451,11 +459,14 @@ describe("the encryption of all containers' traffic", () => {
     }
     const pidOf = async (name, { task }) => (await node(name).host.engine.inspect(containerOf(task))).State.Pid;
     expect([await pidOf('w2', server), await pidOf('w1', caller)]).toEqual([server.pid, caller.pid]);
+  });
+
+  it('is refused while a node cannot use WireGuard', { tags: 'release' }, async () => {
     const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
     expect([code, stderr]).toEqual([1, expect.stringMatching(/Node w3 cannot use WireGuard.*wireguard-tools/)]);
   });
 
-  it('is on from the start with init --encrypt, which first checks the machine', async () => {
+  it('is on from the start with init --encrypt, which first checks the machine', { tags: 'release' }, async () => {
     const w3 = node('w3');
     await fixture.cluster.mustSwarmctl(['leave'], w3);
     // swarmctl finds the two processes of a machine by these names.

@@ -139,7 +139,9 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     expect((await laptop('$S config ls -q; $S volume ls')).stdout).not.toMatch(/import|shop_db/);
   });
 
-  it("refuses to leave a database's log behind, or to move an image's name on another node", async () => {
+  it("refuses to leave a database's log behind, or to move an image's name on another node", {
+    tags: 'release',
+  }, async () => {
     await onOtherNode('tag skep/web:2 shop-web');
     await inWeb('touch /acme.json-wal');
     const { stdout, stderr } = await laptop('$S import compose --yes --accept-differences');

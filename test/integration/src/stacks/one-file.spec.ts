@@ -107,7 +107,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect(await run).toMatchObject({ code: 0, stdout: 'one\n' });
   });
 
-  it('fails a run that exits with 0 because its engine has stopped it', async () => {
+  it('fails a run that exits with 0 because its engine has stopped it', { tags: 'release' }, async () => {
     const run = shell(`$S stack run web sh -c 'trap "exit 0" INT TERM; touch /uploads/trap; sleep 999 & wait'`);
     await untilFile('trap');
     const [task] = await fixture.running((await runs())[0], 1);
@@ -116,7 +116,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect(await run).toMatchObject({ code: 1, stderr: expect.stringContaining('The command was stopped') });
   });
 
-  it('fails a run that is stopped, and ends a terminal whose client is killed', async () => {
+  it('fails a run that is stopped, and ends a terminal whose client is killed', { tags: 'release' }, async () => {
     const run = shell("$S stack run web sh -c 'touch /uploads/long; sleep 999'");
     await untilFile('long');
     await must('service', 'rm', ...(await runs()));
@@ -160,7 +160,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect((await shell('$S exec web ls /uploads')).stdout).not.toContain('committed');
   });
 
-  it('keeps the unread rest of an input when the client is killed', async () => {
+  it('keeps the unread rest of an input when the client is killed', { tags: 'release' }, async () => {
     const wait = 'touch /uploads/unread; until [ -e /uploads/read ]; do echo output; sleep 0.1; done';
     const script = `${wait}; seq 999999; wc -c >/size; mv /size /uploads`;
     writeFileSync(`${root}/import.sh`, `echo $$ >pid; exec $S stack run worker sh -c '${script}'`);
@@ -180,12 +180,12 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     ['service logs --follow shop_missing', 1],
     ['stack plan --build', 1],
     ['stats', 0],
-  ])('gives "%s" a true exit code when nothing reads its output', async (command, code) => {
+  ])('gives "%s" a true exit code when nothing reads its output', { tags: 'release' }, async (command, code) => {
     const line = `{ RELEASE=three $S ${command} 2>&1; echo $? >&2; } | true`;
     expect((await shell(line, 'boss')).stderr).toBe(`${code}\n`);
   });
 
-  it('passes on large streams, and fails when its output cannot be written', async () => {
+  it('passes on large streams, and fails when its output cannot be written', { tags: 'release' }, async () => {
     expect((await shell('head -c 20000000 /dev/zero | $S stack run web cat | wc -c')).stdout).toBe('20000000\n');
     expect(await shell('yes | $S stack run web head -1')).toMatchObject({ code: 0, stdout: 'y\n' });
     expect((await shell('{ $S stack run web yes; echo code $? >&2; } | head -1')).stderr).toContain('code 141');
@@ -195,7 +195,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     });
   });
 
-  it('leaves no watchdog behind when a command ignores its input', async () => {
+  it('leaves no watchdog behind when a command ignores its input', { tags: 'release' }, async () => {
     expect((await shell("yes | $S stack run web sh -c 'sleep 1; exit 2'")).code).toBe(2);
     const { host } = await fixture.workerOf((await fixture.running('shop_web', 1))[0]);
     await until('its end', async () => (await shell(`pgrep -f '[a]ttach-watchdog.*${host.dockerSocket}'`)).code === 1);
@@ -222,7 +222,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect((await shell('$S stack run agent ps', 'boss')).stdout).toContain('dockerd');
   });
 
-  it("restores a lost node's volume without waiting for the run that was on it", async () => {
+  it("restores a lost node's volume without waiting for the run that was on it", { tags: 'release' }, async () => {
     await useLocalRepository(fixture.cluster, `${root}/repository`);
     await shell('$S stack run db touch /data/saved');
     await must('volume', 'backup', 'shop_data');

@@ -204,7 +204,9 @@ services: { db: { <<: *app, image: "skep/web:${version}", volumes: ["${root}/hos
     );
   });
 
-  it('take an anonymous volume through a move, a restore and a stop, and into a named one', async () => {
+  it('take an anonymous volume through a move, a restore and a stop, and into a named one', {
+    tags: 'release',
+  }, async () => {
     const file = (mount) => ({
       'blog.yaml': `x-app: &app ${APP}
 services: { web: { <<: *app, volumes: [data:/data, "${mount}"] } }
@@ -229,7 +231,9 @@ volumes: { data: {}, html: {} }`,
     await must('stack', 'rm', 'blog');
   });
 
-  it('let the first task on an empty host path initialise it, whatever its health check says', async () => {
+  it('let the first task on an empty host path initialise it, whatever its health check says', {
+    tags: 'release',
+  }, async () => {
     write({
       'init.yaml': `x-app: &app ${APP}
 services:
@@ -243,7 +247,7 @@ services:
     await must('stack', 'rm', 'init');
   });
 
-  it("give a new pre_start step its replicas' host path, or refuse it", async () => {
+  it("give a new pre_start step its replicas' host path, or refuse it", { tags: 'release' }, async () => {
     const line = (scale, steps = '') => {
       const service = `{ <<: *app, scale: ${scale}, volumes: ["${root}/steps:/d"], pre_start: [${steps}] }`;
       write({ 'steps.yaml': `x-app: &app ${APP}\nservices: { app: ${service} }` });
@@ -289,7 +293,9 @@ services:
     await must('stack', 'rm', 'saver');
   });
 
-  it('keep the services that share a file together, and pin it only once it is written', async () => {
+  it('keep the services that share a file together, and pin it only once it is written', {
+    tags: 'release',
+  }, async () => {
     const service = '{ <<: *app, volumes: ["./web.ini:/ini"] }';
     write({ 'pair.yaml': `x-app: &app ${APP}\nservices: { a: ${service}, b: ${service} }` });
     await deploy('-c pair.yaml pair', { user: 'boss' });
@@ -332,7 +338,7 @@ services:
     await must('service', 'rm', 'old_db');
   });
 
-  it("keep another client's short job on the node of its last run", async () => {
+  it("keep another client's short job on the node of its last run", { tags: 'release' }, async () => {
     await must(...`service create --name old_job --mode replicated-job ${bound('/data')} true`.split(' '));
     const [{ nodeId }] = await fixture.tasks('old_job');
     await must('node', 'update', '--availability', 'pause', nodeId);

@@ -140,7 +140,7 @@ describe("a stack's upgrades", () => {
     expect((await get('/')).body).toBe('second\n');
   });
 
-  it('install a good image on schedule', async () => {
+  it('install a good image on schedule', { tags: 'release' }, async () => {
     await underWrites('third', [/upgrade of shop.*backing-up/, /upgrade of shop.*releasing/], () =>
       messages().includes('UPGRADED: shop.'),
     );
@@ -148,10 +148,11 @@ describe("a stack's upgrades", () => {
   });
 
   it('take a bad image back with its data, and do not try it again', async () => {
+    const { body } = await get('/');
     await underWrites('bad', [/upgrade of shop.*releasing/, /upgrade of shop.*restoring/], () =>
       messages().includes('The former images are back, with the data of backup'),
     );
-    expect((await get('/')).body).toBe('third\n');
+    expect(await get('/')).toMatchObject({ status: 200, body });
     expect(await must('image', 'outdated')).toContain('The newer image was rolled back.');
     expect(await must('stack', 'upgrade', 'shop')).toBe('shop: nothing to install\n');
   });

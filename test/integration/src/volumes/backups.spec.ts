@@ -205,16 +205,20 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     ['misplaced', 'loaded, but not into the volume'],
     ['poison', 'did not stay healthy on the restored data'],
     ['wrong', 'The check command exited with code 1 on the restored data: wrong'],
-  ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
-    await inside('shop_db', `echo ${row} >> /data/rows`);
-    await must('volume', 'backup', 'shop_rows');
-    await inside('shop_db', 'seq 500000 > /data/rows');
-    const before = await taskOf('shop_db');
-    expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed(error));
-    expect((await taskOf('shop_db')).id).toBe(before.id);
-  });
+  ])(
+    'keep the service running instead of restoring a dump with the row "%s"',
+    { tags: 'release' },
+    async (row, error) => {
+      await inside('shop_db', `echo ${row} >> /data/rows`);
+      await must('volume', 'backup', 'shop_rows');
+      await inside('shop_db', 'seq 500000 > /data/rows');
+      const before = await taskOf('shop_db');
+      expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed(error));
+      expect((await taskOf('shop_db')).id).toBe(before.id);
+    },
+  );
 
-  it('are verified in a copy of the service, beside the live one', async () => {
+  it('are verified in a copy of the service, beside the live one', { tags: 'release' }, async () => {
     await must('volume', 'backup', 'shop_rows');
     const before = await taskOf('shop_db');
     const passed = await swarmctl('volume', 'verify', 'shop_rows');
@@ -231,7 +235,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
   });
 
-  it('stop and start a global service too', async () => {
+  it('stop and start a global service too', { tags: 'release' }, async () => {
     const flags = ['--mode', 'global', '--mount', 'src=spool,dst=/data,volume-pin=true', '--stop-grace-period', '0s'];
     const place = ['--constraint', 'node.hostname==w1', '--update-monitor', '1s'];
     await must('service', 'create', '--name', 'agent', ...flags, ...place, 'skep/web:1', 'sleep', '999');
@@ -244,7 +248,9 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the removal', () => must('volume', 'rm', '--yes', 'spool'));
   });
 
-  it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', async () => {
+  it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', {
+    tags: 'release',
+  }, async () => {
     const folder = `${directory}/run`;
     mkdirSync(folder);
     write('run/settings', 'on');
@@ -264,7 +270,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await deploy();
   });
 
-  it('obey roles and stacks, and are audited', async () => {
+  it('obey roles and stacks, and are audited', { tags: 'release' }, async () => {
     for (const [name, ...flags] of [
       ['viewer', 'viewer'],
       ['blog', 'operator', '--stack', 'blog'],
@@ -294,7 +300,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(JSON.stringify([records, logs, await must('cluster', 'inspect')])).not.toMatch(/battery|lab-secret/);
   });
 
-  it("save the cluster's state under a passphrase of its own", async () => {
+  it("save the cluster's state under a passphrase of its own", { tags: 'release' }, async () => {
     const schedule = (secret) =>
       swarmctl(
         'cluster',
@@ -316,7 +322,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     });
   });
 
-  it('do not count what stayed in a former repository', async () => {
+  it('do not count what stayed in a former repository', { tags: 'release' }, async () => {
     const secrets = ['--backup-password-secret', 'password', '--backup-credentials-secret', 's3'];
     const use = (repository) => swarmctl('cluster', 'update', '--backup-repository', repository, ...secrets);
     const saved = async () =>
@@ -331,7 +337,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect((await saved()).map(({ name }) => name)).toContain('shop_rows');
   });
 
-  it('restore onto a new cluster from only the repository and its password', async () => {
+  it('restore onto a new cluster from only the repository and its password', { tags: 'release' }, async () => {
     await leaveCluster();
     await until('no data', async () => {
       await docker('rm', '-f', ...(await docker('ps', '-aq')).split('\n').filter(Boolean));
@@ -356,7 +362,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await must('service', 'ls')).not.toContain('skep-restore');
   });
 
-  it('bring the former cluster back from its state', async () => {
+  it('bring the former cluster back from its state', { tags: 'release' }, async () => {
     await leaveCluster();
     const flags = [
       '--passphrase-file',

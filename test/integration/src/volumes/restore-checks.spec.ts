@@ -1,11 +1,11 @@
 // What a restore and a verification run on the restored data, and what they make of its result.
 import { writeFileSync } from 'node:fs';
 import { needsPrograms } from '@skep/testing';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterForFile } from '../cluster-fixture.ts';
 import { RCLONE, useS3Repository } from '../s3-server.ts';
 
-const HEALTHY = { healthcheck: { test: ['CMD', 'true'], interval: '200ms' } };
+const HEALTHY = { healthcheck: { test: ['CMD', 'true'], interval: '1s' } };
 
 describe('restored data', needsPrograms({ rclone: RCLONE }), () => {
   const fixture = clusterForFile('it-restore-checks', { managers: 1, workers: 1 });
@@ -18,6 +18,8 @@ describe('restored data', needsPrograms({ rclone: RCLONE }), () => {
     const volumes = { rows: { 'x-backup': policy } };
     writeFileSync(file, JSON.stringify({ services: { db: { ...db, ...service } }, volumes }));
     await must('stack', 'deploy', '-c', file, stack);
+    // Its health checks would slow the later tests down.
+    onTestFinished(() => must('stack', 'rm', '--detach', stack));
     return {
       inside: (script) => must('exec', `${stack}_db`, 'sh', '-c', script),
       volume: (...args) => must('volume', ...args, `${stack}_rows`),
