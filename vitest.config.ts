@@ -43,7 +43,8 @@ export default defineConfig({
       { name: 'ssh', ...skipUnless(hasProgram('ssh-agent'), 'Needs ssh-agent on the PATH. Install OpenSSH.') },
       { name: 'wg', ...skipUnless(hasProgram('wg'), 'Needs wg on the PATH. Install wireguard-tools.') },
     ],
-    maxWorkers: Math.min(availableParallelism(), 8),
+    // One more than there are cores, because many tests wait for sockets, disks and other programs.
+    maxWorkers: Math.min(availableParallelism() + 1, 8),
     isolate: false,
     sequence: { sequencer: SpawnersFirst },
     // With threads, Node.js has crashed now and then in V8's process-wide state.

@@ -18,8 +18,9 @@ export default defineConfig({
     setupFiles: ['src/setup.ts'],
     tags: [{ name: 'release', description: 'A further case of a feature whose whole path the full suite tests.' }],
     // Each file has a lab of its own, which shares nothing with others but the kernel and its processors, and waits for
-    // something to happen nearly half of the time. Three files at once keep two cores busy.
-    maxWorkers: 3,
+    // something to happen nearly half of the time. Three files at once keep two cores busy. The release suite needs
+    // one more, because its longest files mostly wait for machines.
+    maxWorkers: isReleaseSuite ? 4 : 3,
     pool: 'forks',
     // An older dockerd runs its own program several times for each container. With Go's default, garbage collection
     // takes about a third of each run.

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import {
   DEBIAN_KEYRING,
   debianMirror,
@@ -7,6 +7,7 @@ import {
   LAB_CACHE,
   mustRunCommand,
   NEWEST_SUITE,
+  withFileLock,
 } from '@skep/testing';
 
 /** Enough to boot and log in, and the clients that tests use. No Docker Engine and none of the tools that Skep runs. */
@@ -33,9 +34,13 @@ export async function suiteRoot(deb: string): Promise<string> {
   const depends = await mustRunCommand(['dpkg-deb', fields, '--show', deb]);
   const key = createHash('sha256').update(`${BASE_PACKAGES.join()} ${depends}`).digest('hex').slice(0, 12);
   const root = `${LAB_CACHE}/root-${NEWEST_SUITE}-${key}`;
-  if (existsSync(root)) return root;
+  await withFileLock(`${root}.lock`, () => bootstrapIfMissing(root, depends), BOOTSTRAP_TIMEOUT_MS);
+  return root;
+}
+
+async function bootstrapIfMissing(root: string, depends: string): Promise<void> {
+  if (existsSync(root)) return;
   await ensureDebianPackages(['mmdebstrap', 'debian-archive-keyring']);
-  mkdirSync(LAB_CACHE, { recursive: true });
   const unfinished = mkdtempSync(`${root}.`);
   try {
     await mustRunCommand(
@@ -55,11 +60,10 @@ export async function suiteRoot(deb: string): Promise<string> {
       ],
       { env: { DEPENDS: depends }, timeoutMs: BOOTSTRAP_TIMEOUT_MS },
     );
-    if (!existsSync(root)) renameSync(`${unfinished}/root`, root);
+    renameSync(`${unfinished}/root`, root);
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
-  return root;
 }
 
 /** How this machine's apt reaches its mirror (proxy, certificates, dates). mmdebstrap does not read that itself. */

@@ -157,7 +157,7 @@ describe('the dashboard', () => {
     await link('shop_web').click();
   });
 
-  it('aborts a canary, promotes another, shows the difference, and rolls back', async () => {
+  it('aborts a canary, promotes another, shows the difference, and rolls back', { tags: 'release' }, async () => {
     const canary = async () => {
       await root('service', 'update', '--detach', '--update-canary', '1', '--image', 'skep/web:2', 'shop_web');
       await see('Canaries are running');
@@ -263,7 +263,7 @@ describe('the dashboard', () => {
     await root('node', 'update', '--availability=active', 'w2');
   });
 
-  it('lists events and audit records, and adds new ones as they happen', async () => {
+  it('lists events and audit records, and adds new ones as they happen', { tags: 'release' }, async () => {
     await link('Events').click();
     await see('ready, drain');
     await root('network', 'create', 'pushed');
@@ -411,7 +411,9 @@ describe('the dashboard', () => {
     await see('Your session has ended', first);
   });
 
-  it('moves to another manager when the leader that served it is killed, and says when its data is stale', async () => {
+  it('moves to another manager when the leader that served it is killed, and says when its data is stale', {
+    tags: 'release',
+  }, async () => {
     // There may have been an election since the first page was opened.
     const leader = await fixture.leader();
     page = await open(await fixture.cluster.mustSwarmctl(['dashboard'], leader));

@@ -97,7 +97,7 @@ describe('the backups of a whole stack', needsPrograms(PROGRAMS), () => {
     expect(await must('stack', 'history', 'shop')).toMatch(/rollback to 1 with the data of backup \w{8}/);
   });
 
-  it('undoes that, with the revision that ran on the replaced data', async () => {
+  it('undoes that, with the revision that ran on the replaced data', { tags: 'release' }, async () => {
     await must('stack', 'restore', '--undo', '--yes', 'shop');
     expectIntact('the replaced data', await contents(), '=overwritten\n=upload-b');
     await must('stack', 'restore', '--undo', '--yes', 'shop');

@@ -120,7 +120,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['service', 'rm', 'app']);
   });
 
-  it('gives a name to a quiet BuildKit build of a client without buildx', { tags: 'release' }, async () => {
+  it('gives a name to a quiet BuildKit build of a client without buildx', async () => {
     await build('quiet', 'first');
     const context = execFileSync('tar', ['-cC', contextOf({ Dockerfile: 'FROM scratch\nCOPY Dockerfile /' }), '.']);
     const { body } = await send('POST', '/build?version=2&q=1&t=quiet', context);
@@ -128,7 +128,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['rmi', 'quiet']);
   });
 
-  it("copies a build to a service's nodes before its update stops a task", { tags: 'release' }, async () => {
+  it("copies a build to a service's nodes before its update stops a task", async () => {
     const [first, second] = [`${registry.open}/staged:1`, `${registry.open}/staged:2`];
     await build(first, 'first');
     await createService('staged', first, '--mode', 'global');
@@ -141,9 +141,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['service', 'rm', 'staged']);
   });
 
-  it('finds an image that was loaded into one engine, and copies it once for several tasks', {
-    tags: 'release',
-  }, async ({ skip }) => {
+  it('finds an image that was loaded into one engine, and copies it once for several tasks', async ({ skip }) => {
     skip(chosenEngine() === 'containerd', 'In that store, every image whose name has a slash counts as pulled.');
     const name = `${registry.open}/by-hand:1`;
     const id = await build(name, 'by hand', { engine: 'w2' });
@@ -163,7 +161,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
   it.each([
     { builder: 'classic', env: CLASSIC },
     { builder: 'buildkit', env: {} },
-  ])('builds from images that other nodes have: $builder', { tags: 'release' }, async ({ builder, env }) => {
+  ])('builds from images that other nodes have: $builder', async ({ builder, env }) => {
     const [base, tool] = [`${registry.open}/${builder}-base`, `${registry.open}/${builder}-tool:1`];
     await build(`${base}:1`, `${builder} 1`, { engine: 'w2' });
     await build(`${base}:2`, `${builder} 2`, { engine: 'w3' });
@@ -198,7 +196,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     expect(await idOf(builder)).toBe(before);
   });
 
-  it('builds from a compressed context, as docker-py sends it', { tags: 'release' }, async () => {
+  it('builds from a compressed context, as docker-py sends it', async () => {
     const base = `${registry.open}/gzip-base:1`;
     await build(base, 'gzip', { engine: 'w2' });
     const context = contextOf({ Dockerfile: `FROM ${base}\nLABEL from=gzip\n` });
@@ -236,29 +234,25 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
   it.each([
     { builder: 'classic', env: CLASSIC },
     { builder: 'default', env: {} },
-  ])(
-    "builds a stack from a private base image, with the user's credentials: $builder",
-    { tags: 'release' },
-    async ({ builder, env }) => {
-      const base = `${registry.locked}/base-${builder}:1`;
-      const auth = Buffer.from('lab:lab-password').toString('base64');
-      const login = {
-        DOCKER_CONFIG: contextOf({ 'config.json': JSON.stringify({ auths: { [registry.locked]: { auth } } }) }),
-      };
-      await build(base, `base for ${builder}`, { engine: 'w3' });
-      await must(['push', base], { engine: 'w3', env: login });
-      await must(['rmi', base], { engine: 'w3' });
-      const context = contextOf({ Dockerfile: `FROM ${base}\n`, 'compose.yaml': 'services: { web: { build: . } }' });
-      const plan = (config: object) =>
-        pool.cluster.swarmctl(['stack', 'plan', '--build', '-c', `${context}/compose.yaml`, builder], undefined, {
-          ...env,
-          ...config,
-        });
-      expect((await plan({ DOCKER_CONFIG: context })).stderr).toContain('the build failed');
-      const { code, stderr } = await plan(login);
-      expect(code, stderr).toBe(1);
-    },
-  );
+  ])("builds a stack from a private base image, with the user's credentials: $builder", async ({ builder, env }) => {
+    const base = `${registry.locked}/base-${builder}:1`;
+    const auth = Buffer.from('lab:lab-password').toString('base64');
+    const login = {
+      DOCKER_CONFIG: contextOf({ 'config.json': JSON.stringify({ auths: { [registry.locked]: { auth } } }) }),
+    };
+    await build(base, `base for ${builder}`, { engine: 'w3' });
+    await must(['push', base], { engine: 'w3', env: login });
+    await must(['rmi', base], { engine: 'w3' });
+    const context = contextOf({ Dockerfile: `FROM ${base}\n`, 'compose.yaml': 'services: { web: { build: . } }' });
+    const plan = (config: object) =>
+      pool.cluster.swarmctl(['stack', 'plan', '--build', '-c', `${context}/compose.yaml`, builder], undefined, {
+        ...env,
+        ...config,
+      });
+    expect((await plan({ DOCKER_CONFIG: context })).stderr).toContain('the build failed');
+    const { code, stderr } = await plan(login);
+    expect(code, stderr).toBe(1);
+  });
 
   it('saves images of different nodes into one archive, and loads it', async () => {
     const ids = [await build('saved:a', 'a', { engine: 'w2' }), await build('saved:b', 'b', { engine: 'w3' })];
@@ -275,7 +269,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     });
   });
 
-  it('imports, commits on any node, and shows history', { tags: 'release' }, async () => {
+  it('imports, commits on any node, and shows history', async () => {
     const archive = `${pool.configDirectory}/root.tar`;
     execFileSync('tar', ['-cf', archive, '-C', contextOf({ file: 'x' }), '.']);
     const imported = await must(['import', '-m', 'from a test', archive, 'made:1']);
@@ -334,7 +328,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     expect([await holders(ofJob), await holders(former), await holders(current)]).toEqual([[], [], []]);
   });
 
-  it('removes an image from all nodes or from none', { tags: 'release' }, async () => {
+  it('removes an image from all nodes or from none', async () => {
     const id = await build('used:1', 'used');
     await must(['save', '-o', `${pool.configDirectory}/used.tar`, 'used:1']);
     await must(['load', '-i', `${pool.configDirectory}/used.tar`], { engine: 'w2' });
@@ -349,7 +343,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     expect(await holders(id)).toEqual([]);
   });
 
-  it('adds up the disk usage of all nodes, and prunes their build caches', { tags: 'release' }, async () => {
+  it('adds up the disk usage of all nodes, and prunes their build caches', async () => {
     await build('cached', 'cached on w2', { engine: 'w2', env: {} });
     type Usage = { LayersSize: number; Images: { Id: string }[]; BuildCache: unknown[] | null };
     const ofEngines = () =>
@@ -374,7 +368,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await pool.cluster.mustSwarmctl(['node', 'update', '--image-high=100', 'w3']);
   });
 
-  it('holds a sender back while its receiver does not read, in both directions', { tags: 'release' }, async () => {
+  it('holds a sender back while its receiver does not read, in both directions', async () => {
     const [totalBytes, bufferedBytesMax] = [96 * 2 ** 20, 48 * 2 ** 20];
     const id = await must(['run', '-d', '--network=none', 'skep/web:1'], { engine: 'w3' });
     // It writes first and reads afterwards, and so does the client.
@@ -407,9 +401,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['rm', '-f', id], { engine: 'w3' });
   });
 
-  it('catches up a node that was down, and waits for the only node that has an image', {
-    tags: 'release',
-  }, async () => {
+  it('catches up a node that was down, and waits for the only node that has an image', async () => {
     const w3 = pool.cluster.node('w3');
     const only = `${registry.open}/only:1`;
     await build(only, 'stranger', { engine: 'w2' });

@@ -151,7 +151,9 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     }
   });
 
-  it('updates a service right after its creation, and reads its logs before a task has started', async () => {
+  it('updates a service right after its creation, and reads its logs before a task has started', {
+    tags: 'release',
+  }, async () => {
     const TaskTemplate = { ContainerSpec: { Image: 'skep/web:1' }, Placement: { Constraints: ['node.labels.no==1'] } };
     const EndpointSpec = { Ports: [{ TargetPort: 80 }] };
     await send('POST', '/services/create', { Name: 'early', TaskTemplate, EndpointSpec });
@@ -204,7 +206,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('service rm own');
   });
 
-  it('pins the digest of an image, and passes registry credentials on to the nodes', async () => {
+  it('pins the digest of an image, and passes registry credentials on to the nodes', { tags: 'release' }, async () => {
     await ensureDebianPackages(['docker-registry']);
     const { client } = pool.cluster;
     const registry = `${client.address}:5000`;
@@ -232,7 +234,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('service rm locked');
   });
 
-  it('follows the logs of a service with a terminal until the service is removed', async () => {
+  it('follows the logs of a service with a terminal until the service is removed', { tags: 'release' }, async () => {
     await docker(
       `${CREATE} ${BRIEFLY} --name talker --tty --stop-grace-period 0s skep/web:1 sh -c`,
       'echo hi; sleep 1000',
@@ -246,13 +248,13 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await Promise.all([once(response, 'end'), docker('service rm talker')]);
   });
 
-  it('reports an update that fails', async () => {
+  it('reports an update that fails', { tags: 'release' }, async () => {
     await docker(`${CREATE} --update-monitor 1s --name frail skep/web:1`);
     expect(await failure('service update --quiet --entrypoint /bin/none frail')).toContain('service update paused');
     await docker('service rm frail');
   });
 
-  it('waits for jobs, and prints their logs', async () => {
+  it('waits for jobs, and prints their logs', { tags: 'release' }, async () => {
     const job = `${CREATE} --name count --mode replicated-job --replicas 3 --max-concurrent 2`;
     await docker(`${job} --env SLOT={{.Task.Slot}} skep/web:1 sh -c`, 'echo first; echo slot $SLOT');
     expect(await docker('service ls --filter mode=replicated-job --format', '{{.Replicas}}')).toBe(
@@ -326,7 +328,9 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     }
   });
 
-  it('lets the services of one file share a volume, and holds a renamed one until the old one is gone', async () => {
+  it('lets the services of one file share a volume, and holds a renamed one until the old one is gone', {
+    tags: 'release',
+  }, async () => {
     const file = `${pool.configDirectory}/data.yml`;
     const deploy = (...names) => {
       const service = { image: 'skep/web:1', stop_grace_period: '0s', volumes: ['rows:/data'] };
@@ -362,7 +366,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('service rm again');
   });
 
-  it('has stored every write of a pruning deploy when it acknowledges it', async () => {
+  it('has stored every write of a pruning deploy when it acknowledges it', { tags: 'release' }, async () => {
     const file = `${pool.configDirectory}/site.yml`;
     const service = (image, ports = []) => ({ image, ports, stop_grace_period: '0s' });
     const deploy = (services) => {
@@ -410,7 +414,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('network rm plain');
   });
 
-  it('promotes and demotes a node', async () => {
+  it('promotes and demotes a node', { tags: 'release' }, async () => {
     await docker('node promote w3');
     await eventually(
       () => pool.mustDocker('-H', `unix://${pool.cluster.node('w3').dockerApiSocketPath}`, 'node', 'ls'),
@@ -423,7 +427,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     expect((await inspect('node inspect w3')).Spec).toMatchObject({ Role: 'worker', Labels: { was: 'manager' } });
   });
 
-  it('removes the network of a removed service whose node is down', async () => {
+  it('removes the network of a removed service whose node is down', { tags: 'release' }, async () => {
     await docker('network create --driver overlay left');
     await docker(`${CREATE} ${BRIEFLY} --name lost --network left --constraint node.hostname==w2 skep/web:1`);
     await pool.cluster.node('w2').kill();
@@ -432,7 +436,7 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     expect(await docker('network ls --quiet --filter name=left')).toBe('');
   });
 
-  it('names a silent node in info, and answers it without a quorum', async () => {
+  it('names a silent node in info, and answers it without a quorum', { tags: 'release' }, async () => {
     const info = async () => JSON.parse((await send('GET', '/info')).body);
     expect((await info()).Warnings).toContainEqual(expect.stringContaining('node w2'));
     await pool.cluster.node('m1').kill();

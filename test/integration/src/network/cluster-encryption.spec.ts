@@ -260,7 +260,7 @@ describe("the encryption of all containers' traffic", () => {
     expect(await captured(askAll)).toEqual(ALL_SEEN);
   });
 
-  it('names a closed port, and leaves the traffic as it was', async () => {
+  it('names a closed port, and leaves the traffic as it was', { tags: 'release' }, async () => {
     const load = await underLoad(async () => {
       const { code, stderr } = await withClosedPort('w2', 7790, () =>
         fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']),

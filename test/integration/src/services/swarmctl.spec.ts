@@ -90,7 +90,7 @@ describe('jobs', () => {
   });
 });
 
-describe('swarmctl', () => {
+describe('swarmctl', { tags: 'release' }, () => {
   it('creates a service and stays until it runs', async () => {
     const created = await swarmctl(
       'service',

@@ -95,7 +95,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect(await shell(`echo input | ${compose} run --rm --no-deps web sh -c "$PROBE"`)).toMatchObject(expected);
   });
 
-  it('lets a run outlive a deploy, which ends an exec with a message', async () => {
+  it('lets a run outlive a deploy, which ends an exec with a message', { tags: 'release' }, async () => {
     const script = 'touch /uploads/run; until [ -e /uploads/go ]; do sleep 0.1; done; cat /release';
     const run = shell(`$S stack run web sh -c '${script}'`);
     const exec = shell("$S exec web sh -c 'touch /uploads/exec; sleep 999'");

@@ -176,7 +176,9 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     expect(await inSkep('shop_db', 'cat /m/acme.json')).toBe('renewed\n');
   });
 
-  it('pin a host path, keep an anonymous volume, and stop nothing for a missing path', async () => {
+  it('pin a host path, keep an anonymous volume, and stop nothing for a missing path', {
+    tags: 'release',
+  }, async () => {
     const file = (more, version = 2) => ({
       'host.yaml': `x-app: &app ${APP}
 services: { db: { <<: *app, image: "skep/web:${version}", volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
@@ -273,7 +275,7 @@ services:
     await must('stack', 'rm', 'steps');
   });
 
-  it('keep a service with the file that it writes as it stops', async () => {
+  it('keep a service with the file that it writes as it stops', { tags: 'release' }, async () => {
     const command = `[sh, -c, "trap 'echo saved >/state; exit' TERM; sleep 9999 & wait"]`;
     const service = `{ <<: *app, command: ${command}, stop_grace_period: 9s, volumes: ["./web.ini:/state"] }`;
     write({ 'saver.yaml': `x-app: &app ${APP}\nservices: { app: ${service} }` });

@@ -65,7 +65,7 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
     expectIntact('the replaced data', await contents(), 'b\n/site/b.txt:second');
   });
 
-  it('puts the former files back if the restored ones break the stack', { tags: 'release' }, async () => {
+  it('puts the former files back if the restored ones break the stack', async () => {
     await inWeb('touch /site/poison');
     await must('stack', 'backup', 'shop');
     await inWeb(`rm /site/poison; psql -c "update notes set title = 'c'"`);
@@ -73,9 +73,7 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
     expectIntact('the former data', await contents(), 'c\n/site/b.txt:second');
   });
 
-  it("stops nothing while another's container writes there, and fills a folder that was deleted", {
-    tags: 'release',
-  }, async () => {
+  it("stops nothing while another's container writes there, and fills a folder that was deleted", async () => {
     await must('stack', 'backup', 'shop');
     const { engine } = fixture.cluster.node('w1').host;
     const [{ id }] = await fixture.running('shop_web', 1);
@@ -92,9 +90,7 @@ describe('the restore of host folders', needsPrograms(PROGRAMS), () => {
     expectIntact('the deleted data', await contents(), 'c\n/site/b.txt:second');
   });
 
-  it('keeps the backups of a database whose folder was deleted, and that has started empty', {
-    tags: 'release',
-  }, async () => {
+  it('keeps the backups of a database whose folder was deleted, and that has started empty', async () => {
     const backups = async () => (await must('stack', 'backups', 'shop')).match(/^\w{8}(?= )/gm);
     const before = await backups();
     rmSync(`${root}/site/db`, { recursive: true });
