@@ -87,13 +87,13 @@ export class DataCentre {
     return this.#boot(name, number, SERVER);
   }
 
-  /** Runs swarmctl on the laptop. Notices of slow managers are dropped, because they depend on this machine's load. */
+  /** Runs swarmctl on the laptop. */
   async swarmctl(words: string): Promise<CommandResult> {
     const result = await this.laptop.attempt(
       `cd; SKEP_BACKUP_PASSPHRASE=secret swarmctl ${words}`,
       SWARMCTL_TIMEOUT_MS,
     );
-    return { ...result, stderr: result.stderr.replace(/^Waiting for an answer .*\n/gm, '') };
+    return { ...result, stderr: withoutSlowNotices(result.stderr) };
   }
 
   /** Packages an earlier release with its own scripts and units, into /mnt/NAME of every machine. */
@@ -142,4 +142,9 @@ export async function countLogins(server: SuiteMachine): Promise<{ accepted: num
 async function buildDeb(checkout: string, output: string): Promise<string> {
   const command = [nodeBinary(), `${checkout}/tools/package/src/main.ts`, '--output', output, 'deb-amd64'];
   return (await mustRunCommand(command, BUILD)).trim().split('\n')[0] ?? '';
+}
+
+/** Drops swarmctl's notices of a slow manager, because they depend on this machine's load. */
+export function withoutSlowNotices(output: string): string {
+  return output.replace(/^Waiting for an answer .*\n/gm, '');
 }

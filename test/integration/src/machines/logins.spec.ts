@@ -2,7 +2,7 @@ import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { copyDeb } from '../packages.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
-import { countLogins, DataCentre } from './data-centre.ts';
+import { countLogins, DataCentre, withoutSlowNotices } from './data-centre.ts';
 
 const LIST = 'swarmctl node ls';
 
@@ -91,7 +91,7 @@ describe('a server under "ufw limit ssh"', () => {
 
   it('serves more commands at once than a login has sessions', async () => {
     await server.run('echo MaxSessions 1 > /etc/ssh/sshd_config.d/a.conf; systemctl restart ssh');
-    expect(await run(`for i in 1 2 3 4; do ${LIST} & done | grep -c Leader`)).toBe('4');
+    expect(withoutSlowNotices(await run(`for i in 1 2 3 4; do ${LIST} & done | grep -c Leader`))).toBe('4');
     expect((await countLogins(server)).accepted).toBeGreaterThan(1);
   });
 
