@@ -76,6 +76,7 @@ const SETTINGS: readonly Setting[] = [
       [UPGRADE_LABELS.isIncluded, SERVICE_LABELS],
     ],
   },
+  { words: ['release', 'onfailure'], spellings: [['x-release', 'at the top level']] },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
   { words: ['schedule', 'cron', 'cronjob'], spellings: [['x-schedule', ON_SERVICE]] },
   // Only the extensions under `deploy`. The others have names such as x-options, which files use for anything.

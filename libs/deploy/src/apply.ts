@@ -1,4 +1,4 @@
-import type { CreateServiceRequest, PlanChangesResponse, Service } from '@skep/contracts';
+import type { CreateServiceRequest, Service, SubmittedService } from '@skep/contracts';
 import { deployedWithOf } from '@skep/objects';
 import { networkMethods, objectWrites, volumeMethods } from './apply-objects.ts';
 import { findModeChanges } from './checks.ts';
@@ -6,7 +6,7 @@ import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { fileMethods } from './control/file-objects.ts';
 import { serviceWarningsOf } from './control/service-warnings.ts';
-import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+import type { DesiredState, ImageResolver } from './desired-state.ts';
 import { asUpdateOf } from './as-update.ts';
 import { FILE_KINDS, type Inventory } from './inventory.ts';
 import { keyOf, nameOf, servicesByKey } from './members.ts';
@@ -23,6 +23,7 @@ interface WarnedService extends AppliedService {
   readonly warnings: readonly string[];
 }
 
+type ServiceCalls = Pick<Control, 'createService' | 'getService' | 'updateService'>;
 type RequestFields = Pick<CreateServiceRequest, 'checkIndex' | 'deployedWith'>;
 
 export interface ApplyOptions {
@@ -30,62 +31,74 @@ export interface ApplyOptions {
   readonly resolveImage?: ImageResolver;
   /** Applies only if the store is unchanged since this index. */
   readonly checkIndex?: number | undefined;
-  /** The cluster's objects, if the caller has just read them. */
-  readonly inventory?: Inventory;
-  /** A dry run of the desired state. Writes of the objects that it leaves unchanged share a round trip. */
-  readonly dryRun?: PlanChangesResponse;
 }
 
 /** Creates or updates each object, and does not wait for tasks. Throws DeployError if a service's mode would change. */
 export async function applyDesiredState(
   control: Control,
   desired: DesiredState,
-  options: ApplyOptions,
+  { onStep, checkIndex, resolveImage }: ApplyOptions,
 ): Promise<readonly AppliedService[]> {
-  const { onStep, checkIndex, inventory, dryRun } = options;
-  const retries = checkIndex === undefined;
-  const current = inventory?.services ?? (await servicesByKey(control));
+  const current = await servicesByKey(control);
   const modeChanges = findModeChanges(desired.services, current);
   if (modeChanges.length > 0) throw new DeployError(modeChanges);
   // Writes of networks, volumes and files take no `checkIndex`, so an empty plan checks it first.
-  const hasResources = desired.networks.length + desired.volumes.length + desired.files.length > 0;
-  if (checkIndex !== undefined && hasResources) await control.planChanges({ changes: [], checkIndex }, READ);
-
+  const resources = resourceWrites(control, desired, undefined, checkIndex === undefined);
+  if (checkIndex !== undefined && resources.length > 0) await control.planChanges({ changes: [], checkIndex }, READ);
+  await sendWrites(resources, onStep);
+  if (resources.length > 0 && desired.services.length === 0) return [];
   const counts: Record<Action, number> = { created: 0, updated: 0, unchanged: 0 };
+  const count: OnStep = (step) => {
+    if (step.kind === 'service') counts[step.action as Action] += 1;
+    onStep(step);
+  };
+  // The first write advances the index. Later writes rely on the listed versions.
+  const isFirst = (): boolean => resources.length === 0 && counts.created + counts.updated === 0;
+  const guard = (): RequestFields => (isFirst() && checkIndex !== undefined ? { checkIndex } : {});
+  const options = { onStep: count, resolveImage, ...(checkIndex !== undefined && { guard }) };
+  return writeServices(control, desired.services, current, options).finally(() => onStep({ kind: 'summary', counts }));
+}
+
+interface WriteOptions<S> {
+  readonly onStep: OnStep;
+  readonly resolveImage?: ((service: S, current: Service | undefined) => Promise<SubmittedService>) | undefined;
+  /** The conditions of the next write. With them, a write that meets a newer version of its service is not repeated. */
+  readonly guard?: () => RequestFields;
+  /** Whether an earlier attempt has written the service. */
+  readonly isWritten?: (service: Service) => boolean;
+}
+
+/** Makes the services match their specs, in order. `current` has the stored ones by `keyOf`. */
+export async function writeServices<S extends SubmittedService>(
+  control: ServiceCalls,
+  services: readonly S[],
+  current: ReadonlyMap<string, Service>,
+  { onStep, resolveImage, guard, isWritten }: WriteOptions<S>,
+): Promise<readonly AppliedService[]> {
   const applied: AppliedService[] = [];
-  const specs = desired.services.map(({ spec }) => spec);
-  let needsSummary = !hasResources;
-  const send = async (service: DesiredService, at: number): Promise<readonly Step[]> => {
-    needsSummary = true;
+  const specs = services.map(({ spec }) => spec);
+  const send = async (service: S, at: number): Promise<readonly Step[]> => {
     const listed = current.get(keyOf(service));
-    const resolved = (await options.resolveImage?.(service, listed)) ?? service;
-    // The first write advances the index. Later writes rely on the listed versions.
-    const isFirst = !hasResources && counts.created + counts.updated === 0;
-    const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
-    const fields = { ...guard, ...deployedWithOf(service.spec, specs) };
-    const { warnings, ...done } = await applyService(control, resolved, listed, { fields, retries });
-    counts[done.action] += 1;
+    const resolved = (await resolveImage?.(service, listed)) ?? service;
+    const fields = { ...guard?.(), ...deployedWithOf(service.spec, specs) };
+    const { warnings, ...done } =
+      listed !== undefined && isWritten?.(listed) === true
+        ? { service: listed, action: 'updated' as const, warnings: [] }
+        : await applyService(control, resolved, listed, { fields, retries: guard === undefined });
     applied[at] = done;
     return [
       { kind: 'service', name: nameOf(service), action: done.action },
       ...warnings.map((message) => ({ kind: 'warning', message }) as const),
     ];
   };
-  const writes = [
-    ...resourceWrites(control, desired, inventory, retries),
-    ...desired.services.map((one, at): Write => ({ kind: 'service', spec: one.spec, send: () => send(one, at) })),
-  ];
-  const isUnchanged = (write: Write): boolean =>
-    dryRun?.[`${write.kind}s`].some(({ name }) => name.toLowerCase() === keyOf(write)) === false;
-  try {
-    await sendWrites(writes, isUnchanged, onStep);
-  } finally {
-    if (needsSummary) onStep({ kind: 'summary', counts });
-  }
+  await sendWrites(
+    services.map((one, at): Write => ({ ...one, kind: 'service', send: () => send(one, at) })),
+    onStep,
+  );
   return applied;
 }
 
-function resourceWrites(
+export function resourceWrites(
   control: Control,
   { networks, files, volumes }: DesiredState,
   inventory: Inventory | undefined,
@@ -103,8 +116,8 @@ function resourceWrites(
 }
 
 async function applyService(
-  control: Control,
-  { spec, registryCredentials }: DesiredService,
+  control: ServiceCalls,
+  { spec, registryCredentials }: SubmittedService,
   listed: Service | undefined,
   { fields, retries }: { readonly fields: RequestFields; readonly retries: boolean },
 ): Promise<WarnedService> {

@@ -1,12 +1,12 @@
-export { type AppliedService, applyDesiredState } from './apply.ts';
+export { type AppliedService, applyDesiredState, writeServices } from './apply.ts';
 export type { DesiredState, ImageResolver } from './desired-state.ts';
 export { asUpdateOf } from './as-update.ts';
 export { stackOf } from './members.ts';
 export { DeployError, type Problem } from './problems.ts';
-export { type DeployOptions, deployStack, planStack, type StackRequest } from './stack-deploy.ts';
+export { type DeployOptions, deployStack, planStack, type StackRequest, type SubmittedDeploy } from './stack-deploy.ts';
 export { removeStacks } from './stack-removal.ts';
 export type { Step } from './steps.ts';
-export type { RevisionOptions, Stacks } from './deploy-lease.ts';
+export type { Stacks } from './deploy-turn.ts';
 export { findMissingVolumes } from './external-volumes.ts';
 export { findIgnoredPlatforms } from './platforms.ts';
 export { findLostVariables, type VariableUse } from './variables.ts';

@@ -5,7 +5,7 @@ import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
 import { fileMethods } from './control/file-objects.ts';
 import { listNodes, listTasks } from './control/listing.ts';
-import { listRevisions, type Stacks } from './deploy-lease.ts';
+import { listRevisions, type Stacks } from './deploy-turn.ts';
 import { FILE_KINDS, type Inventory, readInventory } from './inventory.ts';
 import { type Named, nameOf, stackOf } from './members.ts';
 import { DeployError, type Problem, refused } from './problems.ts';
@@ -109,9 +109,7 @@ async function waitUntilStill(stack: string, options: RemovalOptions): Promise<v
   const busy = `Stack "${stack}" is being deployed or rolled back`;
   options.onStep({ kind: 'warning', message: `${busy}. Waiting up to ${durationText(REMOVAL_TIMEOUT_MS)} for that.` });
   if (await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options)) return;
-  const remedy =
-    `Try again when "swarmctl stack history ${stack}" shows its end. ` +
-    `A rollback first waits for a running migration, unless you remove that service.`;
+  const remedy = `Wait for its end, or run "swarmctl stack cancel ${stack}".`;
   throw new DeployError([refused(`${busy}, so nothing was removed. ${remedy}`)]);
 }
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { assert, atOnce, SeededRandom } from '@skep/base';
 import type { Service, ServiceSpec, ServiceStatus, Task, TaskState } from '@skep/contracts';
-import { deployStack, planStack } from '@skep/deploy';
+import { deployStack, planStack, writeServices } from '@skep/deploy';
 import type { Control } from '@skep/deploy/control';
 import { emptyServiceSpec, isTerminal, prepullOrderOf, STACK_LABEL } from '@skep/objects';
 import { aNode, anId } from '@skep/objects/testing';
@@ -26,20 +26,48 @@ export function member(name: string, image: string, parts: Partial<ServiceSpec> 
   return { ...spec, annotations, ...parts, task: { ...spec.task, ...task } };
 }
 
-/** A lease that is granted at once and leaves no revision, so no release holds up the deploy or its prune. */
-export const UNRECORDED = {
-  beginDeploy: async () => ({}),
-  advanceDeploy: async () => ({}),
-  prepareImage: async () => ({}),
-  listRevisions: async () => ({ revisions: [] }),
-};
-
-/** What a deploy needs for its revision. Its lease is never renewed. */
-export function aRevision(stacks) {
+/** A leader that writes a deploy at once and leaves no revision, so no release holds up the deploy or its prune. */
+export function unrecorded(control) {
   return {
-    ...{ stacks, token: randomUUID(), file: {}, timeoutMs: 20_000, rollbackOnFailure: false, onBusy() {} },
-    sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+    beginDeploy: async () => ({ operation: {} }),
+    advanceDeploy: async () => ({}),
+    prepareImage: async () => ({}),
+    listRevisions: async () => ({ revisions: [] }),
+    submitDeploy: async ({ changes, removals }) => {
+      const writes = { created: [], updated: [], unchanged: [], removed: [], retiring: [], warnings: [] };
+      for (const removal of removals) await control.removeService(removal);
+      const { services } = await control.listServices({ references: [], labels: [], pageSize: 0, pageToken: '' });
+      await writeServices(
+        control,
+        changes,
+        new Map(services.map((one) => [one.spec.annotations.name.toLowerCase(), one])),
+        {
+          onStep: ({ name, action, message }) => (action ? writes[action].push(name) : writes.warnings.push(message)),
+        },
+      );
+      const removed = removals.map(({ reference }) => reference);
+      return { operation: { writes: { ...writes, removed } }, warnings: [] };
+    },
   };
+}
+
+/** Deploys without waiting for the verdict, and reports the leader's writes. Throws if one of those is refused. */
+export async function submit(control, request, options) {
+  const sleep = (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve));
+  const defaults = {
+    token: randomUUID(),
+    file: {},
+    timeoutMs: 20_000,
+    isAwaited: false,
+    sleep,
+    onBusy() {},
+    onStep() {},
+  };
+  const submitted = await deployStack(control, request, { stacks: unrecorded(control), ...defaults, ...options });
+  const { writes, error } = submitted.operation;
+  if (writes !== undefined) submitted.report(writes);
+  else if (error) throw new Error(error);
+  return submitted;
 }
 
 /**
@@ -108,8 +136,7 @@ export class DeployWorld {
     this.started = [];
     this.stopped = [];
     const actions: Record<string, string> = {};
-    await deployStack(this.control, requestOf(specs), {
-      revision: aRevision(UNRECORDED),
+    await submit(this.control, requestOf(specs), {
       onStep: (step) => {
         if (step.kind === 'service') actions[step.name] = step.action;
       },

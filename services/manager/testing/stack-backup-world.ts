@@ -51,6 +51,7 @@ export function aWorld({ data, wal } = {}) {
   Object.assign(world.releases, {
     findRunning: () => Promise.resolve({ revision: REVISION }),
     isHealthy: () => true,
+    mustClose: () => false,
     viewAt: () => view,
     restore: () => setCode(1),
     takeBack: () => setCode(2),

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { readStackFile } from '@skep/compose';
-import { deployStack, planStack } from '@skep/deploy';
+import { planStack } from '@skep/deploy';
 import { isTerminal, STACK_LABEL } from '@skep/objects';
 import { noteServiceList, withinDeploy } from '../src/api/docker/swarm/stack-deploys.ts';
 import { backupSchedules } from '../src/volumes/backups/backup-schedules.ts';
 import { policyOf } from '../src/volumes/backups/policies/volume-policies.ts';
 import { aCall } from './control-fixture.ts';
-import { aRevision } from './deploy-world.ts';
+import { submit } from './deploy-world.ts';
 import { ReleaseWorld } from './release-world.ts';
 
 /** A ReleaseWorld that deploys Compose services with the volumes "data" and "other". */
@@ -18,8 +18,8 @@ export class StackWorld extends ReleaseWorld {
     return new Proxy({}, { get: (_, method) => (request) => this.api[name][method](request, aCall()) });
   }
 
-  request(services, { stack = 'shop', prune = false, data = {}, backup }) {
-    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} }, 'x-backup': backup }));
+  request(services, { stack = 'shop', prune = false, data = {}, backup, top }) {
+    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} }, 'x-backup': backup, ...top }));
     const read = readStackFile([{ name: '/compose.yml', bytes }], {
       stack,
       environment: {},
@@ -31,16 +31,13 @@ export class StackWorld extends ReleaseWorld {
   /** Returns the warnings, without those about the missing repository. */
   async release(services, options = {}) {
     const warnings = [];
-    const revision = {
-      ...aRevision(this.client('Stacks')),
-      rollbackOnFailure: options.rollbackOnFailure ?? false,
-      ...options.revision,
-    };
     const onStep = ({ kind, message }) => kind === 'warning' && warnings.push(message);
-    await deployStack(this.client('Control'), this.request(services, options), {
-      revision,
+    await submit(this.client('Control'), this.request(services, options), {
+      stacks: this.client('Stacks'),
+      onFailure: options.rollbackOnFailure ? 'rollback' : undefined,
       onStep,
       onStandingWarning: options.onStandingWarning,
+      ...options.revision,
     });
     await this.pass(options.seconds ?? 15);
     return warnings.filter((text) => !text.includes('cannot be backed up'));

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import { UpgradeRunner } from '../src/orchestration/upgrades/upgrade-runner.ts';
-import { runningUpgradeOf } from '../src/state/stack-upgrades.ts';
+import { latestUpgradeOf } from '@skep/orchestration';
 import { aCall, operatorApiOf } from './control-fixture.ts';
+import { checkStacks } from './release-world.ts';
 import { StackWorld } from './stack-world.ts';
 
 /** The digest of a tag's build. Containers of the build "bad" fail, unless they run once. */
@@ -14,8 +14,6 @@ export class UpgradeWorld extends StackWorld {
   /** What the registry was asked. */
   readonly inquiries = [];
   readonly api = this.apiWith({});
-  /** The runner's calls, which a test may replace. */
-  readonly calls = { ...this.api.Control, ...this.api.Stacks, fetchImage: async () => undefined };
 
   apiWith(overrides) {
     const askNode = async (_, inquiry) => {
@@ -39,7 +37,7 @@ export class UpgradeWorld extends StackWorld {
   }
 
   get latest() {
-    return this.store.view.get('upgrade', 'shop')?.latest;
+    return latestUpgradeOf(this.store.view, 'shop');
   }
 
   /** By service, the build that it has. */
@@ -57,7 +55,7 @@ export class UpgradeWorld extends StackWorld {
     return api.Upgrades.upgradeStack({ ...defaults, ...request }, context);
   }
 
-  /** Runs the upgrade to its end. With `losesEach`, every so many writes and pauses are a leader's last. */
+  /** Runs the operation to its end. With `losesEach`, every so many writes and calls are a leader's last. */
   async finish(losesEach = Infinity) {
     let [term, count] = [new AbortController(), 0];
     const counted =
@@ -68,23 +66,20 @@ export class UpgradeWorld extends StackWorld {
         term.signal.throwIfAborted();
         return result;
       };
-    const { clock } = this.fixture;
-    const sleep = counted(() => this.pass(1));
+    const { api } = this.controller.dependencies;
     const parts = {
-      ...{ logger: this.logger, timeline: this.timeline, routeChecks: this.routeChecks },
       store: { view: this.store.view, propose: counted((...args) => this.store.propose(...args)) },
-      clock: { sleep, wallTimeMs: () => clock.wallTimeMs(), monotonicMs: () => clock.monotonicMs() },
-      api: Object.fromEntries(Object.entries(this.calls).map(([name, call]) => [name, counted(call)])),
-      fetchImage: this.calls.fetchImage,
+      api: new Proxy({}, { get: (_, name) => counted(api[name]) }),
     };
-    while (runningUpgradeOf(this.store.view, 'shop')) {
-      term = new AbortController();
-      await new UpgradeRunner(parts, 'shop', term.signal).advance().catch(async (error) => {
+    let leader = this.newLeader(parts);
+    while (this.operation.phase !== 'ended') {
+      await checkStacks(leader, term.signal).catch((error) => {
         if (!term.signal.aborted) throw error;
-        await this.pass(1);
+        [term, leader] = [new AbortController(), this.newLeader(parts)];
       });
+      await this.run(1_000);
     }
-    return this.latest;
+    return this.operation;
   }
 
   async upgrade(request) {

@@ -302,3 +302,9 @@ export function repeatable(names: string, description: string): Option {
   const option = new Option(names, `${description} (repeatable)`);
   return option.argParser((given: string, before: readonly string[] | undefined) => [...(before ?? []), given]);
 }
+
+export function restoreOnFailureOption(): Option {
+  const text =
+    'Show the maintenance page from a backup until the verdict, and restore that backup if the release fails';
+  return new Option('--restore-on-failure', text);
+}

@@ -7,6 +7,7 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { READ } from '../client/listing.ts';
 import { OperationDisplay } from '../output/progress/operation-progress.ts';
+import { describeOngoingOfStack } from './stack-operation.ts';
 
 const RETRY_MS = 500;
 /** Attempts in a row without an answer, which take two minutes or more: the manager's own node may be stalled. */
@@ -81,7 +82,12 @@ export async function latestOperation({ volumeOperations }: Connection, name: st
 
 /** Describes an operation that the command does not follow to its end. */
 export function describeOngoing(operation: VolumeOperation): string {
-  const [name = ''] = operation.volumes;
+  const {
+    kind,
+    stack,
+    volumes: [name = ''],
+  } = operation;
+  if (kind === 'restore' && stack !== undefined) return describeOngoingOfStack(stack.name, kind);
   return (
     `${subjectOf(operation)} continues. ` +
     `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`

@@ -97,6 +97,7 @@ const LABEL_KEYS: ReadonlyMap<string, string> = new Map([
   [`deploy.labels.${UPGRADE_LABELS.cron}`, 'x-upgrade.schedule'],
   [`deploy.labels.${UPGRADE_LABELS.timeZone}`, 'x-upgrade.time_zone'],
   [`deploy.labels.${UPGRADE_LABELS.restoresOnFailure}`, 'x-upgrade.restore_on_failure'],
+  [`deploy.labels.${UPGRADE_LABELS.onFailure}`, 'x-release.on_failure'],
 ]);
 
 const one =

@@ -83,6 +83,11 @@ export type NormalService = Replace<
   }
 >;
 
+/** The top-level `x-release`. */
+export interface StackReleaseDocument {
+  readonly on_failure: string;
+}
+
 /** The top-level `x-upgrade`. */
 export interface StackUpgradeDocument {
   readonly schedule: string;

@@ -23,6 +23,7 @@ import type {
   ComposeService,
   NormalResource,
   StackBackupDocument,
+  StackReleaseDocument,
   StackUpgradeDocument,
 } from './stack-document.ts';
 import { toStackPolicy, withOnlyStackBackup } from './stack-backup.ts';
@@ -76,6 +77,7 @@ interface ResourceEntry {
 const checkTopLevel = shapeCheck<{
   readonly 'x-backup'?: StackBackupDocument;
   readonly 'x-upgrade'?: StackUpgradeDocument;
+  readonly 'x-release'?: StackReleaseDocument;
 }>({ ...stackSchema, holdsAnchors: true }, 'compose');
 const checkService = shapeCheck<ComposeService>(SECTION_SCHEMAS.services, 'compose');
 const RESOURCE_CHECKS = {
@@ -124,7 +126,11 @@ class StackReading {
   read(): StackObjects {
     const { stack, inputs } = this;
     const top = withOnlyStackBackup(withoutTemplates(this.root, this.report()), this.report());
-    const { 'x-backup': backup, 'x-upgrade': upgrade } = this.report().acceptShape(checkTopLevel(top)) ?? {};
+    const {
+      'x-backup': backup,
+      'x-upgrade': upgrade,
+      'x-release': release,
+    } = this.report().acceptShape(checkTopLevel(top)) ?? {};
     const policy = backup && toStackPolicy(backup, this.report());
     this.checkTopLevel();
     this.checkLabels();
@@ -143,7 +149,7 @@ class StackReading {
       secrets: resourcesOf(secrets),
       configs: resourcesOf(configs),
     };
-    const context = toStackContext(entries, names, inputs, toUpgradeLabels(upgrade, this.report()));
+    const context = toStackContext(entries, names, inputs, toUpgradeLabels(upgrade, release, this.report()));
     const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
     // A service with an invalid shape has no spec, so its volumes would look unused.
     const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, [...volumes.values()], policy);
@@ -193,6 +199,7 @@ class StackReading {
         name: stack,
         ...present('x-backup', backup),
         ...present('x-upgrade', upgrade),
+        ...present('x-release', release),
         ...Object.fromEntries(sections),
       }),
       builds,

@@ -1,6 +1,6 @@
 // Every key of the Compose specification. A key is supported unless it is marked as ignored or refused. Validation,
 // warnings and the reference page all come from these tables.
-import { BACKUP_DATABASES, BACKUP_METHODS } from '@skep/objects';
+import { WAYS_BACK, BACKUP_DATABASES, BACKUP_METHODS } from '@skep/objects';
 import {
   accepted,
   choice,
@@ -164,12 +164,29 @@ const stackBackup: Schema = {
   hasExtensions: false,
 };
 
+const stackRelease: Schema = {
+  ...mapping(
+    {
+      on_failure: [
+        'rollback: the old code can read the data. restore: close the routes, back up, and bring that data back too',
+        choice(...WAYS_BACK),
+      ],
+    },
+    ['on_failure'],
+  ),
+  expected: 'a mapping such as { on_failure: rollback }',
+  hasExtensions: false,
+};
+
 const stackUpgrade: Schema = {
   ...mapping(
     {
       schedule: ['When newer images are installed', text('a cron expression such as "0 4 * * 0"')],
       time_zone: ['Time zone of the schedule (default UTC)', text('an IANA time zone such as Europe/Berlin')],
-      restore_on_failure: ['Show the maintenance page until the verdict, and restore the backup after a failure', flag],
+      restore_on_failure: [
+        'Whether a failure restores the backup (default: as x-release says, or else true without a published port)',
+        flag,
+      ],
     },
     ['schedule'],
   ),
@@ -291,5 +308,6 @@ export const stackSchema: Schema = mapping({
     stackBackup,
   ],
   'x-upgrade': ['When the leader installs the newer images of the tags that the services run', stackUpgrade],
+  'x-release': ['What follows a deploy or an upgrade that fails', stackRelease],
   models: MODELS,
 });

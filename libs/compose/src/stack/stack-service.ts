@@ -39,7 +39,7 @@ interface StackContext {
   /** By service key, each `container_name` that adds a name, and that no other service has. */
   readonly containerNames: ReadonlyMap<string, string>;
   readonly inputs: StackInputs;
-  /** From the top-level `x-upgrade`. */
+  /** From the top-level `x-upgrade` and `x-release`. */
   readonly upgradeLabels: Readonly<Record<string, string>>;
 }
 

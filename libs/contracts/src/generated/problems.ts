@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { OperationKind } from './operations.ts';
 import type { QuotedOutput } from './volume_operations.ts';
 
 export interface ProblemsMethods {
@@ -47,6 +48,8 @@ export interface Activity {
   readonly title: string;
   readonly reason: string;
   readonly sinceAtMs: number;
+  /** Set for a stack's operation. `reason` then has its phase, and what it waits for. */
+  readonly operation?: OperationKind;
 }
 
 export type ProblemKind =

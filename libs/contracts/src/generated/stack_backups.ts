@@ -108,6 +108,8 @@ export interface RestoreStackRequest {
   /** As in RollBackStackRequest. */
   readonly timeoutMs?: number;
   readonly origin?: RevisionOrigin;
+  /** As in Operation. */
+  readonly command?: string;
 }
 
 export interface ReleaseBackup {

@@ -1,13 +1,18 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { PlannedDeed, PlannedField, PlannedFields, ServiceWarnings } from './control.ts';
+import type { PlannedDeed, PlannedField, PlannedFields, RemoveServiceRequest, ServiceWarnings } from './control.ts';
+import type { Operation, WayBack } from './operations.ts';
 import type { Maintenance } from './routes.ts';
 import type { ServiceSpec } from './specs.ts';
 import type { FailedPaths, Meta, RegistryCredentials } from './types.ts';
+import type { WatchVolumeOperationResponse } from './volume_operations.ts';
 
 export interface StacksMethods {
-  /** Takes the stack's lease for 30 s, unless another deploy has it. Callers: operators. */
+  /**
+   * Starts a deploy, unless the stack has an operation that it must wait for. It ends if its client is silent for 30 s
+   * before it has submitted. Callers: operators.
+   */
   readonly beginDeploy: Rpc<'one-one', BeginDeployRequest, BeginDeployResponse>;
   /** Copies sent files that a node has to the given nodes, and to a second one. Callers: operators. */
   readonly spreadFiles: Rpc<'one-one', SpreadFilesRequest, SpreadFilesResponse>;
@@ -16,8 +21,20 @@ export interface StacksMethods {
    * FAILED_PRECONDITION if no such node gets it. Callers: operators.
    */
   readonly prepareImage: Rpc<'one-one', PrepareImageRequest, PrepareImageResponse>;
-  /** Renews the lease, and records how far the deploy has come. ABORTED if the lease was lost. Callers: operators. */
+  /** Tells the leader how far the deploy's client has come. ABORTED if the deploy has ended. Callers: operators. */
   readonly advanceDeploy: Rpc<'one-one', AdvanceDeployRequest, AdvanceDeployResponse>;
+  /**
+   * Leaves the rest of a deploy to the leader, which writes with the caller's rights and in the caller's name. Unless a
+   * backup comes first, it waits up to 10 s for those writes. Repeating it has no effect. Callers: operators.
+   */
+  readonly submitDeploy: Rpc<'one-one', SubmitDeployRequest, SubmitDeployResponse>;
+  /** Callers: operators. */
+  readonly getOperation: Rpc<'one-one', GetOperationRequest, GetOperationResponse>;
+  /**
+   * Asks the stack's operation to end. FAILED_PRECONDITION if there is none, or if it has begun to swap data.
+   * Callers: operators.
+   */
+  readonly cancelOperation: Rpc<'one-one', CancelOperationRequest, CancelOperationResponse>;
   /** Starts to restore the services of a revision. Callers: operators. */
   readonly rollBackStack: Rpc<'one-one', RollBackStackRequest, RollBackStackResponse>;
   /** Callers: viewers. */
@@ -31,7 +48,8 @@ export interface StacksMethods {
   readonly getRevisionFile: Rpc<'one-one', GetRevisionFileRequest, GetRevisionFileResponse>;
   /**
    * Starts, replaces or ends a stack's maintenance, without waiting for the proxies. NOT_FOUND if the stack has neither
-   * services nor a maintenance. RESOURCE_EXHAUSTED if the pages of all stacks would exceed 1 MiB. Callers: operators.
+   * services nor a maintenance. RESOURCE_EXHAUSTED if the pages of all stacks would exceed 1 MiB. It cannot be ended
+   * during an operation that restores on failure. Callers: operators.
    */
   readonly setMaintenance: Rpc<'one-one', SetMaintenanceRequest, SetMaintenanceResponse>;
   /** Whether a stack is in maintenance, and which proxies may not know that. Callers: viewers. */
@@ -39,7 +57,7 @@ export interface StacksMethods {
 }
 
 export type RevisionState =
-  /** A client, or for a rollback the leader, is changing the stack's objects. */
+  /** Its services have yet to be written. */
   | 'applying'
   /** Its services have not converged yet. */
   | 'converging'
@@ -156,14 +174,14 @@ export interface Scaling {
 }
 
 export interface DeployWatch {
-  /** Names the client that has the lease. Empty in every response. */
+  /** Names the deploy's client. Empty in every response. */
   readonly token: string;
-  /** Until then other deploys wait. */
+  /** Each call of that client moves it, which shows the leader that the client is alive. */
   readonly leasedUntilMs: number;
   readonly rollbackOnFailure: boolean;
   /** The deploy fails after this long without progress. 0: never. */
   readonly timeoutMs: number;
-  /** The services as the revision left them, or as a rollback that is being applied found them. */
+  /** The services as the revision left them, or as it found them while it is being applied. */
   readonly release?: Release;
 }
 
@@ -202,30 +220,35 @@ export interface BeginDeployRequest {
   readonly rollbackOnFailure: boolean;
   readonly timeoutMs: number;
   readonly origin?: RevisionOrigin;
+  /** Also waits for an operation that the deploy could take over from, which may be the client's own. */
+  readonly waits?: boolean;
 }
 
 export interface BeginDeployResponse {
-  /** The deploy or rollback that has the lease, if it is another. Call again. */
+  /** The stack's newest revision, if the deploy must wait. Call again. */
   readonly busyWith?: StackRevision;
   /** The revision to which a failure would roll back. */
   readonly fallbackNumber?: number;
-  /** With `busy_with`: the service whose running migration is waited for, even if nobody has the lease. */
+  /** With `busy_with`: the service whose running migration is waited for. */
   readonly migration?: string;
   /** Set if the revision has the request's `origin`. */
   readonly hasOrigin?: boolean;
+  /** The deploy. With `busy_with`, the operation that it waits for, if any. */
+  readonly operation?: Operation;
 }
 
+/** A client that writes the services itself, with Control calls, ends with APPLIED, FAILED or SUPERSEDED. */
 export type DeployStep =
-  /** Only renews the lease. */
+  /** The client is still at work. */
   | 'renew'
   /** Every object is written. The services are recorded. */
   | 'applied'
   /** Nothing had to be changed, or the deploy was refused before its first change. No revision remains. */
   | 'unchanged'
-  /** After APPLIED, this and FAILED are the same as DETACHED. */
+  /** Once the deploy is applied or submitted, this and FAILED are the same as DETACHED. */
   | 'succeeded'
   | 'failed'
-  /** The client does not wait any longer, and leaves the verdict to the leader. */
+  /** The client does not wait any longer, so the next deploy need not wait for the verdict either. */
   | 'detached'
   /** Somebody removed a service while the client was writing. */
   | 'superseded';
@@ -253,6 +276,70 @@ export interface AdvanceDeployResponse {
   readonly stillFails?: boolean;
 }
 
+export interface SubmitDeployRequest {
+  readonly stack: string;
+  /** That of BeginDeployRequest. */
+  readonly token: string;
+  /** All services of the file, each after its dependencies. With the file, at most 1 MiB when compressed. */
+  readonly changes: readonly SubmittedService[];
+  /** They are made first. */
+  readonly removals: readonly RemoveServiceRequest[];
+  /** As in WrittenServices. */
+  readonly prunes: boolean;
+  /** The client has created or changed a network, volume, secret or config, so the deploy is a revision in any case. */
+  readonly changesObjects: boolean;
+  readonly takesBackup: boolean;
+  /** RESTORE implies a backup. For a stack without data, it means ROLLBACK. */
+  readonly onFailure?: WayBack;
+  /** As in Operation. */
+  readonly isAwaited: boolean;
+  readonly command: string;
+  /** As in AdvanceDeployRequest. */
+  readonly file: string;
+  readonly warnings?: WarningDigests;
+  readonly variables?: RevisionVariables;
+}
+
+export interface SubmittedService {
+  readonly spec: ServiceSpec;
+  readonly registryCredentials?: RegistryCredentials;
+  /** As in WatchedChange. */
+  readonly withoutRestartPolicy?: boolean;
+  /** A dry run has found no change, so it can be written together with others. */
+  readonly isUnchanged?: boolean;
+}
+
+export interface SubmitDeployResponse {
+  readonly operation: Operation;
+  /** About its backup and its way back. */
+  readonly warnings: readonly string[];
+}
+
+export interface GetOperationRequest {
+  readonly stack: string;
+  /** Empty for the one in progress. */
+  readonly id: string;
+}
+
+export interface GetOperationResponse {
+  /** Absent if there is none. A stack keeps the last five that have ended, until it is removed. */
+  readonly operation?: Operation;
+  readonly release?: StackRevision;
+  /** The automatic rollback of `release`. */
+  readonly rollback?: StackRevision;
+  /** Its backup or restore, with that one's progress. */
+  readonly part?: WatchVolumeOperationResponse;
+}
+
+export interface CancelOperationRequest {
+  readonly stack: string;
+}
+
+export interface CancelOperationResponse {
+  /** It ends shortly afterwards, or takes its way back first. */
+  readonly operation: Operation;
+}
+
 export interface RollBackStackRequest {
   readonly stack: string;
   /** Default: the newest earlier revision that succeeded, was not rolled back, and differs from the newest. */
@@ -261,15 +348,19 @@ export interface RollBackStackRequest {
   readonly timeoutMs?: number;
   /** Its commit is ignored. */
   readonly origin?: RevisionOrigin;
+  /** As in Operation. */
+  readonly command?: string;
 }
 
 export interface RollBackStackResponse {
-  /** The new revision, which is still being applied. Absent if another deploy is writing. */
+  /** The new revision, which is still being applied. Absent if the rollback must wait. */
   readonly revision?: StackRevision;
-  /** That deploy. Call again. */
+  /** In that case, the stack's newest revision. Call again. */
   readonly busyWith?: StackRevision;
   /** What the rollback interrupts. Each names its service. */
   readonly warnings?: ServiceWarnings;
+  /** The rollback. With `busy_with`, the operation that it waits for. */
+  readonly operation?: Operation;
 }
 
 export interface ListRevisionsRequest {

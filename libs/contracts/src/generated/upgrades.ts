@@ -2,8 +2,9 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { BackupScheduleStatus } from './backups.ts';
+import type { EndedOperations, ImageChange, Operation } from './operations.ts';
 import type { RevisionOrigin } from './stacks.ts';
-import type { Meta, Platform } from './types.ts';
+import type { Meta } from './types.ts';
 
 export interface UpgradesMethods {
   /** From what the registries last answered. Callers: viewers. */
@@ -12,7 +13,7 @@ export interface UpgradesMethods {
   readonly checkImageUpdates: Rpc<'one-one', CheckImageUpdatesRequest, CheckImageUpdatesResponse>;
   /**
    * Asks the registries, and starts to install the stack's newer images. The leader carries that out. ABORTED while
-   * the stack has another upgrade or release. FAILED_PRECONDITION if it is not healthy, if it cannot be backed up, or if
+   * the stack has another operation. FAILED_PRECONDITION if it is not healthy, if it cannot be backed up, or if
    * nothing is newer and a registry has not answered. Callers: operators.
    */
   readonly upgradeStack: Rpc<'one-one', UpgradeStackRequest, UpgradeStackResponse>;
@@ -63,7 +64,7 @@ export interface UpgradeStackRequest {
    */
   readonly services: readonly string[];
   readonly withoutBackup: boolean;
-  /** The routes show the maintenance page until the verdict, and a failure restores the backup. */
+  /** Overrides the stack's declared way back with RESTORE. */
   readonly restoreOnFailure: boolean;
   /** As in RollBackStackRequest. */
   readonly timeoutMs?: number;
@@ -73,6 +74,8 @@ export interface UpgradeStackRequest {
   readonly validateOnly: boolean;
   /** The `after` images of a plan that the user has seen. ABORTED if the upgrade would install others. */
   readonly plannedImages: readonly string[];
+  /** As in Operation. */
+  readonly command?: string;
 }
 
 export interface UpgradeStackResponse {
@@ -91,7 +94,7 @@ export interface GetUpgradeResponse {
 }
 
 export type UpgradePhase =
-  /** A node gets each image. Deploys need not wait yet. */
+  /** A node gets each image. */
   | 'fetching'
   /** The proxies show the maintenance page, and finish their requests. */
   | 'closing'
@@ -112,8 +115,8 @@ export type UpgradeOutcome =
   /** The release did not succeed, and the stack needs a user's decision. */
   | 'stopped';
 
+/** A view of an Operation whose kind is UPGRADE. */
 export interface Upgrade {
-  /** Also the token of its revision's lease. */
   readonly id: string;
   /** "schedule" for a scheduled one. */
   readonly user: string;
@@ -127,7 +130,7 @@ export interface Upgrade {
   readonly timeoutMs: number;
   readonly phase: UpgradePhase;
   readonly startedAtMs: number;
-  /** Its release, once that has begun. */
+  /** Its release. */
   readonly revision?: number;
   readonly backupId?: string;
   /** It has put the stack into maintenance, and ends that. */
@@ -143,22 +146,17 @@ export interface Upgrade {
   readonly operationId?: string;
 }
 
-export interface ImageChange {
-  readonly service: string;
-  /** NAME:TAG@DIGEST */
-  readonly before: string;
-  readonly after: string;
-  /** Those of `after`. */
-  readonly platforms: readonly Platform[];
-}
-
-/** Exists while a stack has services, once it has had an upgrade or a schedule for them. */
-export interface StackUpgrades {
+/** Exists while a stack has services, once it has had an operation or a schedule for upgrades. */
+export interface StackOperations {
   /** The stack's name. */
   readonly id: string;
   readonly meta: Meta;
+  /** Where release 0.5.0 has stored an upgrade. The leader turns it into an operation. */
   readonly latest?: Upgrade;
   readonly schedule?: BackupScheduleStatus;
+  /** The stack's only lock. */
+  readonly running?: Operation;
+  readonly ended?: EndedOperations;
 }
 
 /** What a registry last said about a tag that services run. */

@@ -496,7 +496,10 @@ export {
 export { describeConflicts, describeDatabases, namePaths, overwriteFlagsFor } from './projects/unapplied-edits.ts';
 export {
   authorOf,
+  adviseOnData,
+  DATA_NOTE,
   describeCommit,
+  describeTarget,
   describeOrigin,
   normaliseOrigin,
   REVISION_MESSAGE_LENGTH_MAX,
@@ -536,4 +539,11 @@ export { describeFailingRoutes } from './services/failing-routes.ts';
 export { positionOfTask } from './services/task-order.ts';
 export { chooseStackBackup, toStackBackups } from './backups/stack-backups.ts';
 export { findScheduleProblem } from './services/job-schedule.ts';
-export { isLeftOutOfUpgrades, UPGRADE_LABELS, type UpgradePolicy, upgradePolicyOf } from './services/upgrade-policy.ts';
+export {
+  declaredWayBackOf,
+  isLeftOutOfUpgrades,
+  UPGRADE_LABELS,
+  type UpgradePolicy,
+  upgradePolicyOf,
+  WAYS_BACK,
+} from './services/upgrade-policy.ts';

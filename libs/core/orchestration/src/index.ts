@@ -108,3 +108,4 @@ export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, mostlyFail, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';
 export { awaitsRestoredStack, stackRestoreOf } from './volumes/pinned-volumes.ts';
+export { describePhase, latestUpgradeOf, operationsOfStack, runningOperationOf } from './stack-operations.ts';

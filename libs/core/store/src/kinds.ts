@@ -54,7 +54,7 @@ export const KIND_TRAITS: {
   receiver: { ...PLAIN, isBookkeeping: true },
   maintenance: { ...PLAIN, labelsOf: ({ id }) => ({ [STACK_LABEL]: id }) },
   tag: { ...PLAIN, isBookkeeping: true },
-  upgrade: { ...PLAIN, labelsOf: ({ id }) => ({ [STACK_LABEL]: id }) },
+  upgrade: { ...PLAIN, labelsOf: ({ id }) => ({ [STACK_LABEL]: id }), isBookkeeping: true },
 };
 
 export const OBJECT_KINDS = Object.keys(KIND_TRAITS) as readonly ObjectKind[];

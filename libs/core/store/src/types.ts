@@ -11,7 +11,7 @@ import type {
   Secret,
   Service,
   StackMaintenance,
-  StackUpgrades,
+  StackOperations,
   TagCheck,
   StackRevision,
   StandaloneContainer,
@@ -43,7 +43,8 @@ export interface StoredObjects {
   readonly receiver: Receiver;
   readonly maintenance: StackMaintenance;
   readonly tag: TagCheck;
-  readonly upgrade: StackUpgrades;
+  /** Holds operations of every kind. The name is a stored format. */
+  readonly upgrade: StackOperations;
 }
 
 export type ObjectKind = keyof StoredObjects;

@@ -24,11 +24,10 @@ import { KeyedController } from '../state/reconcile/keyed-controller.ts';
 import { TermTimeline } from '../state/reconcile/term-timeline.ts';
 import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
-import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
+import { StackOperationController } from '../orchestration/operations/operation-controller.ts';
 import { RouteChecks } from '../orchestration/revisions/route-checks.ts';
 import { RevisionReleases } from '../orchestration/revisions/stack-releases.ts';
 import { TagChecker } from '../engines/images/tag-checker.ts';
-import { UpgradeController } from '../orchestration/upgrades/upgrade-controller.ts';
 import { UpgradeSchedules } from '../orchestration/upgrades/upgrade-schedules.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
@@ -91,23 +90,18 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     ...createBackupComponents({ ...volumeData, captureState: () => store.captureState() }, (upkeep) =>
       leading.repositoryUpkeep.hold(upkeep),
     ),
-    new RevisionController({
+    new StackOperationController({
       ...steady,
       timeline,
       routeChecks,
-      control: wiring.api.Control,
+      progress: wiring.volumeProgress,
+      api: { ...wiring.api.Control, ...wiring.api.Stacks, ...wiring.api.StackBackups, ...wiring.api.VolumeOperations },
       prepareImages: (steps, signal) =>
         prepareRestoredImages({ pool, images: wiring.images }, store.view, steps, signal),
+      fetchImage: (spec, signal) => findImageProblem({ pool, images: wiring.images }, store.view, { spec }, signal),
     }),
     new TagChecker({ ...steady, resolveImage: wiring.api.Images.resolveImage }),
     new UpgradeSchedules({ ...steady, upgradeStack: wiring.api.Upgrades.upgradeStack }),
-    new UpgradeController({
-      ...steady,
-      timeline,
-      routeChecks,
-      api: { ...wiring.api.Control, ...wiring.api.Stacks, ...wiring.api.StackBackups },
-      fetchImage: (spec, signal) => findImageProblem({ pool, images: wiring.images }, store.view, { spec }, signal),
-    }),
     new CertificateController({ ...steady, signer, observer, loadAcme }),
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),

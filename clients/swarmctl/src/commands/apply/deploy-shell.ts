@@ -1,5 +1,4 @@
 import { present } from '@skep/compose/values';
-import type { StackRevision } from '@skep/contracts';
 import { type AppliedService, DeployError, type ImageResolver, type Step } from '@skep/deploy';
 import { RegistryLookups } from '@skep/deploy/control';
 import { CliError } from '../../cli/cli-error.ts';
@@ -8,7 +7,6 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { type ImageFlags, readImageCredentials, resolveSpecImage } from '../../registry/image-flags.ts';
-import { waitForRelease } from '../../wait/release.ts';
 import { waitForAll, type WaitOptions } from '../../wait/wait.ts';
 
 /** Names the action in error messages. */
@@ -45,14 +43,12 @@ export function waitForApplied(
   applied: readonly AppliedService[],
   waiting: WaitOptions,
   terminal: Terminal,
-  release?: StackRevision,
 ): Promise<void> {
   const awaited = applied.map(({ service, action }) => ({
     service,
     unchanged: action === 'unchanged',
     needsRollout: true,
   }));
-  if (release !== undefined) return waitForRelease(connection, release, waiting, terminal, awaited);
   return waitForAll(connection, awaited, { ...waiting, summarises: true }, terminal);
 }
 

@@ -1,8 +1,9 @@
+import { present } from '@skep/compose/values';
 import { stackOf } from '@skep/deploy';
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { listServices, listTasks } from '../../client/listing.ts';
+import { listServices, listTasks, READ } from '../../client/listing.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { sortByName } from '../../output/formatting/selection.ts';
 import {
@@ -32,17 +33,27 @@ export function addStackLs(parent: Command, terminal: Terminal): void {
   addHostFlag(command);
   command.action(async (flags: ListFlags) => {
     checkListFormat(flags);
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
+    await withConnection(addressFor(command, terminal), async ({ control, problems }) => {
+      const [services, listed] = await Promise.all([
+        listServices(control, { withoutStatuses: true }),
+        flags.quiet === true ? undefined : problems.listProblems({}, READ),
+      ]);
       const counts = new Map<string, number>();
-      for (const { service } of await listServices(control, { withoutStatuses: true })) {
+      for (const { service } of services) {
         const name = stackOf(service);
         if (name !== undefined) counts.set(name, (counts.get(name) ?? 0) + 1);
       }
+      const operations = new Map(
+        listed?.activities?.items.flatMap(({ stack, operation, reason }) =>
+          operation ? [[stack, `${operation}: ${reason}`]] : [],
+        ),
+      );
       const stacks = sortByName([...counts], ([name]) => name);
+      const isBusy = stacks.some(([name]) => operations.has(name));
       printListing(terminal.out, flags, {
-        header: ['NAME', 'SERVICES'],
-        rows: stacks.map(([name, count]) => [name, String(count)]),
-        objects: stacks.map(([name, services]) => ({ name, services })),
+        header: ['NAME', 'SERVICES', ...(isBusy ? ['OPERATION'] : [])],
+        rows: stacks.map(([name, count]) => [name, String(count), ...(isBusy ? [operations.get(name) ?? '-'] : [])]),
+        objects: stacks.map(([name, services]) => ({ name, services, ...present('operation', operations.get(name)) })),
         ids: stacks.map(([name]) => name),
       });
     });

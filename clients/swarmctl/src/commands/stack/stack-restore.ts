@@ -1,5 +1,5 @@
 import { present } from '@skep/compose/values';
-import type { RestoreStackRequest, RestoreStackResponse } from '@skep/contracts';
+import type { RestoreStackRequest, RestoreStackResponse, VolumeOperation } from '@skep/contracts';
 import { describeCommit } from '@skep/objects';
 import { type Command, Option } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
@@ -13,6 +13,7 @@ import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 import { renderPairs } from '../../output/formatting/table.ts';
 import { describeTime } from '../../output/volumes/volume-snapshots.ts';
 import { addProgressFlags, repeatable } from '../../spec/service-flags.ts';
+import { findRepeated } from '../../wait/stack-operation.ts';
 import { describeOngoing, followOperation, mustBeHealthy } from '../../wait/volume-operation.ts';
 import { type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
@@ -96,7 +97,12 @@ export async function restoreStack(
   terminal: Terminal,
 ): Promise<void> {
   const { beforeRelease, ...named } = choice;
+  const choices = ['restore', choice, flags.skip, flags.allowIncomplete];
+  const { command, part } = await findRepeated(connection, stack, choices, terminal);
+  if (part !== undefined)
+    return follow(connection, stack, { operation: part.operation, result: '', shown: [] }, waiting, terminal);
   const request = {
+    command,
     ...{ stack, backup: '', source: '', dataOnly: false, undo: false, ...named },
     ...{ skipped: flags.skip ?? [], allowIncomplete: flags.allowIncomplete === true, timeoutMs: waiting.stallMs },
     ...present('origin', await readOrigin({ address: connection.address }, terminal)),
@@ -114,11 +120,25 @@ export async function restoreStack(
   }
   const { operation, backup, revision, warnings: shown } = answer;
   if (operation === undefined) throw new CliError('failed', 'The manager has not started the restore. Try again.');
-  if (waiting.detach) return void (waiting.quiet || printLine(terminal.err, describeOngoing(operation)));
-  mustBeHealthy(await followOperation(connection, operation, terminal, { ...waiting, shown }));
   const data = backup === undefined ? 'the replaced data' : `the data of backup ${backup.id}`;
   const code = revision === undefined ? '' : ` and revision ${revision.number}`;
-  if (!waiting.quiet) printLine(terminal.err, `Restored ${stack} to ${data}${code}.`);
+  await follow(connection, stack, { operation, result: ` to ${data}${code}`, shown }, waiting, terminal);
+}
+
+async function follow(
+  connection: Connection,
+  stack: string,
+  {
+    operation,
+    result,
+    shown,
+  }: { readonly operation: VolumeOperation; readonly result: string; readonly shown: readonly string[] },
+  waiting: WaitOptions,
+  terminal: Terminal,
+): Promise<void> {
+  if (waiting.detach) return void (waiting.quiet || printLine(terminal.err, describeOngoing(operation)));
+  mustBeHealthy(await followOperation(connection, operation, terminal, { ...waiting, shown }));
+  if (!waiting.quiet) printLine(terminal.err, `Restored ${stack}${result}.`);
   await printUrls(connection, stack, waiting, terminal);
 }
 

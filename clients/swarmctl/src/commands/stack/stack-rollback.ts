@@ -1,6 +1,6 @@
 import { present } from '@skep/compose/values';
-import type { StackRevision } from '@skep/contracts';
-import { authorOf, describeCommit } from '@skep/objects';
+import type { Operation, RollBackStackRequest, StackRevision } from '@skep/contracts';
+import { adviseOnData, DATA_NOTE, describeTarget } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { refuseEmptyValues } from '../../cli/empty-values.ts';
@@ -11,8 +11,7 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { NotConverged } from '../../wait/not-converged.ts';
-import { waitForRelease } from '../../wait/release.ts';
+import { busyNotice, findRepeated, followStackOperation } from '../../wait/stack-operation.ts';
 import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { parseRevisionNumber } from './stack-history.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
@@ -21,8 +20,6 @@ import { type DataFlags, dataOptions, restoreStack } from './stack-restore.ts';
 import { printUrls } from './stack-urls.ts';
 
 const POLL_PERIOD_MS = 200;
-
-export const DATA_NOTE = 'Data in volumes is not rolled back, and migrations are neither undone nor run again.';
 
 const HELP = `
 Restores the services of an earlier revision, with their images, secrets and configs, and removes services that were
@@ -67,31 +64,38 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       if (flags.withData === true)
         return restoreStack(connection, { stack, choice: { beforeRelease: toNumber }, flags, waiting }, terminal);
-      const origin = present('origin', await readOrigin({ address: connection.address }, terminal));
-      const onBusy = busyNotice(terminal);
-      const request = { stack, timeoutMs: waiting.stallMs, ...toNumber, ...origin };
-      const { revision, warnings } = await repeat({ pauseMs: POLL_PERIOD_MS }, async () => {
-        const answer = await connection.stacks.rollBackStack(request, READ);
-        if (answer.busyWith !== undefined) onBusy(answer.busyWith);
-        return answer.revision && { ...answer, revision: answer.revision };
-      });
-      const { number, restoredNumber = '' } = revision;
-      printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${number}.`);
-      printLine(terminal.out, DATA_NOTE);
-      const backupId = await findUndoneBackup(connection, revision);
-      if (backupId !== undefined) printLine(terminal.out, adviseOnData(backupId, `--to ${restoredNumber} ${stack}`));
-      warn(terminal, ...(warnings?.items ?? []));
-      await waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
-        if (error instanceof NotConverged && error.verdict === 'failed') {
-          error.message += `\nTo try again, run "swarmctl stack rollback --to ${restoredNumber} ${stack}".`;
-        }
-        throw error;
-      });
+      const { command, operation: repeated } = await findRepeated(connection, stack, ['rollback', flags.to], terminal);
+      const request = { stack, timeoutMs: waiting.stallMs, command, ...toNumber };
+      const started = repeated ?? (await start(connection, request, terminal));
+      const { failure, release } = await followStackOperation(connection, started, { ...waiting, stack }, terminal);
+      if (failure !== undefined) throw failure;
       if (!waiting.quiet && !waiting.detach)
-        printLine(terminal.err, `Rolled back ${stack} to revision ${restoredNumber}.`);
+        printLine(terminal.err, `Rolled back ${stack} to revision ${release?.restoredNumber}.`);
       return printUrls(connection, stack, waiting, terminal);
     });
   });
+}
+
+/** Waits for the stack's turn, and says what the rollback will and will not do. */
+async function start(connection: Connection, request: RollBackStackRequest, terminal: Terminal): Promise<Operation> {
+  const { stack } = request;
+  const origin = present('origin', await readOrigin({ address: connection.address }, terminal));
+  const onBusy = busyNotice(terminal);
+  const { revision, operation, warnings } = await repeat({ pauseMs: POLL_PERIOD_MS }, async () => {
+    const { busyWith, revision, operation, ...rest } = await connection.stacks.rollBackStack(
+      { ...request, ...origin },
+      READ,
+    );
+    if (busyWith !== undefined) onBusy({ busyWith, ...(operation && { operation }) });
+    return revision && operation && { ...rest, revision, operation };
+  });
+  printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${revision.number}.`);
+  printLine(terminal.out, DATA_NOTE);
+  const backupId = await findUndoneBackup(connection, revision);
+  if (backupId !== undefined)
+    printLine(terminal.out, adviseOnData(backupId, `--to ${revision.restoredNumber} ${stack}`));
+  warn(terminal, ...(warnings?.items ?? []));
+  return operation;
 }
 
 /** The backup that was taken before the first release that the rollback undoes. A failed read only costs a hint. */
@@ -99,33 +103,4 @@ async function findUndoneBackup({ stacks }: Connection, rollback: StackRevision)
   const { stack, restoredNumber = Infinity } = rollback;
   const listed = await stacks.listRevisions({ stack }, READ).catch(() => undefined);
   return listed?.revisions.findLast(({ cause, number }) => cause === 'deploy' && number > restoredNumber)?.backupId;
-}
-
-/** Says how to roll back with the backup's data. `target` is the end of the suggested command line. */
-export function adviseOnData(backupId: string, target: string): string {
-  return (
-    `Backup ${backupId} has the data from before the release. ` +
-    `To go back with it, run "swarmctl stack rollback --with-data ${target}".`
-  );
-}
-
-/** The revision that a rollback restores, with its commit. */
-export function describeTarget({ restoredNumber, origin }: StackRevision): string {
-  return `revision ${restoredNumber ?? ''}${origin?.commit ? ` (${describeCommit(origin)})` : ''}`;
-}
-
-/** Says once for each other deploy, and each of its migrations, that the command waits for it. */
-export function busyNotice(terminal: Terminal): (other: StackRevision, migration?: string) => void {
-  let announced = '';
-  return (other, migration) => {
-    const { id, cause, stack } = other;
-    const user = authorOf(other);
-    if ((migration ?? id) === announced) return;
-    announced = migration ?? id;
-    const notice =
-      migration === undefined
-        ? `Waiting for the ${cause} of ${stack}${user === '' ? '' : ` by ${user}`} to end.`
-        : `Waiting for ${migration}, which is changing data. If it hangs, run "swarmctl service rm ${migration}".`;
-    printLine(terminal.err, notice);
-  };
 }

@@ -11,17 +11,16 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listServices } from '../../client/listing.ts';
 import { REGISTRY_CALL } from '../../client/registry-call.ts';
 import { renderTable } from '../../output/formatting/table.ts';
-import { addProgressFlags } from '../../spec/service-flags.ts';
-import { repeatable } from '../../spec/service-flags.ts';
-import { awaitUpgrade, upgradeFailure } from '../../wait/upgrade.ts';
-import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
+import { addProgressFlags, repeatable, restoreOnFailureOption } from '../../spec/service-flags.ts';
+import { findRepeated, followStackOperation } from '../../wait/stack-operation.ts';
+import { type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 import { readOrigin } from './stack-origin.ts';
 
 const HELP = `
 Fetches the images that the stack's tags mean now, backs the stack up, and releases the running revision with them. It
-needs no Compose file. A failed release is rolled back, unless a migration or a service with a pinned volume has run its
-new image. Then the upgrade stops, or with --restore-on-failure restores the backup.
+needs no Compose file. A failure takes the way back that x-release declares. Without one, it is rolled back, unless the
+stack has data and a new image has run. Then the upgrade stops.
 Exits with 1 if it changed no service, and with 3 if the release failed. The leader goes on if you press Ctrl-C.
 
 Examples:
@@ -49,13 +48,12 @@ interface UpgradeFlags extends ProgressFlags {
 /** What became of one stack. */
 interface Result {
   readonly text: string;
-  readonly upgrade?: Upgrade;
+  readonly upgrade?: Pick<Upgrade, 'changes' | 'backupId'>;
   readonly failure?: CliError;
 }
 
 /** `swarmctl stack upgrade` */
 export function addStackUpgrade(parent: Command, terminal: Terminal): void {
-  const restoring = 'Show the maintenance page until the verdict, and restore the backup if the release fails';
   const command = parent
     .command('upgrade')
     .description("Install the newer images of a stack's tags, with a backup and a way back")
@@ -64,22 +62,27 @@ export function addStackUpgrade(parent: Command, terminal: Terminal): void {
     .option('--plan', 'Only show what would be installed')
     .addOption(new Option('--all', 'Upgrade every stack in turn').conflicts(['service', 'detach']))
     .option('--no-backup', 'Take no backup first')
-    .addOption(new Option('--restore-on-failure', restoring).conflicts('backup'));
+    .addOption(restoreOnFailureOption().conflicts('backup'));
   addProgressFlags(command);
   addHostFlag(command).addHelpText('after', HELP);
   command.action(async (given: string | undefined, flags: UpgradeFlags) => {
     refuseEmptyValues(command);
     if (flags.all === true && given !== undefined) throw new CliError('usage', 'Specify either a stack, or --all.');
-    const { stallMs: timeoutMs } = readProgressFlags(flags);
+    const waiting = readProgressFlags(flags);
     const named = flags.all === true ? undefined : await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
       const request = {
-        ...{ services: flags.service ?? [], plannedImages: [], timeoutMs, validateOnly: flags.plan === true },
+        ...{
+          services: flags.service ?? [],
+          plannedImages: [],
+          timeoutMs: waiting.stallMs,
+          validateOnly: flags.plan === true,
+        },
         ...{ withoutBackup: !flags.backup, restoreOnFailure: flags.restoreOnFailure === true },
         ...present('origin', await readOrigin({ address: connection.address }, terminal)),
       };
       const upgradeOne = (stack: string): Promise<Result> =>
-        upgrade(connection, { ...request, stack }, flags, terminal);
+        upgrade(connection, { ...request, stack }, waiting, terminal);
       if (named === undefined) return upgradeAll(connection, upgradeOne, terminal);
       const { failure } = await upgradeOne(named);
       if (failure !== undefined) throw failure;
@@ -90,26 +93,41 @@ export function addStackUpgrade(parent: Command, terminal: Terminal): void {
 async function upgrade(
   connection: Connection,
   request: UpgradeStackRequest,
-  { detach = false, quiet = false }: UpgradeFlags,
+  waiting: WaitOptions,
   terminal: Terminal,
 ): Promise<Result> {
-  const { stack, validateOnly } = request;
-  const { upgrade: begun, warnings } = await connection.upgrades.upgradeStack(request, REGISTRY_CALL);
+  const { stack, validateOnly, services, withoutBackup, restoreOnFailure } = request;
+  const choices = ['upgrade', validateOnly, services, withoutBackup, restoreOnFailure];
+  const { command, operation: repeated } = await findRepeated(connection, stack, choices, terminal);
+  const begun = repeated ?? (await start(connection, { ...request, command }, terminal));
+  if ('text' in begun) return begun;
+  if (waiting.detach) return { text: 'started' };
+  const { operation, failure } = await followStackOperation(
+    connection,
+    { id: begun.id, kind: 'upgrade' },
+    { ...waiting, stack },
+    terminal,
+  );
+  const result = { text: OUTCOMES[operation.outcome ?? 'stopped'], upgrade: operation };
+  if (failure !== undefined) return { ...result, failure };
+  const backup = operation.backupId === undefined ? '' : ` Backup ${operation.backupId} has the data from before.`;
+  printLine(terminal.out, `Upgraded ${stack}. ${operation.summary}${backup}`);
+  return result;
+}
+
+/** Resolves with a result if there is no upgrade to follow. */
+async function start(
+  { upgrades }: Connection,
+  request: UpgradeStackRequest,
+  terminal: Terminal,
+): Promise<Upgrade | Result> {
+  const { upgrade: begun, warnings } = await upgrades.upgradeStack(request, REGISTRY_CALL);
   for (const line of begun ? describePlan(begun) : []) printLine(terminal.out, line);
   warn(terminal, ...warnings);
-  if (begun === undefined) {
-    const text = warnings.length === 0 ? 'up to date' : 'nothing to install';
-    printLine(terminal.out, `${stack}: ${text}`);
-    return { text };
-  }
-  if (validateOnly) return { text: 'would be upgraded', upgrade: begun };
-  if (detach) return { text: 'started', upgrade: begun };
-  const ended = await awaitUpgrade(connection, { stack, id: begun.id, isQuiet: quiet }, terminal);
-  const result = { text: OUTCOMES[ended.outcome ?? 'stopped'], upgrade: ended };
-  if (ended.outcome !== 'succeeded') return { ...result, failure: await upgradeFailure(connection, stack, ended) };
-  const backup = ended.backupId === undefined ? '' : ` Backup ${ended.backupId} has the data from before.`;
-  printLine(terminal.out, `Upgraded ${stack}. ${ended.summary}${backup}`);
-  return result;
+  if (begun !== undefined) return request.validateOnly ? { text: 'would be upgraded', upgrade: begun } : begun;
+  const text = warnings.length === 0 ? 'up to date' : 'nothing to install';
+  printLine(terminal.out, `${request.stack}: ${text}`);
+  return { text };
 }
 
 function describePlan({ changes, takesBackup, restoresOnFailure }: Upgrade): readonly string[] {

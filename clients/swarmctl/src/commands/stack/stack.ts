@@ -10,6 +10,7 @@ const COMMANDS: CommandTable = [
   ['history', async () => (await import('./stack-history.ts')).addStackHistory],
   ['rollback', async () => (await import('./stack-rollback.ts')).addStackRollback],
   ['upgrade', async () => (await import('./stack-upgrade.ts')).addStackUpgrade],
+  ['cancel', async () => (await import('./stack-cancel.ts')).addStackCancel],
   ['backup', async () => (await import('./stack-backup.ts')).addStackBackup],
   ['backups', async () => (await import('./stack-backup.ts')).addStackBackups],
   ['verify', async () => (await import('./stack-backup.ts')).addStackVerify],

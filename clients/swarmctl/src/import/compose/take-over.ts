@@ -3,9 +3,9 @@ import { deployStack, type StackRequest } from '@skep/deploy';
 import { filesIn } from '@skep/objects';
 import { warn } from '../../cli/warning.ts';
 import { listNetworks, READ } from '../../client/listing.ts';
-import { rethrowProblems, waitForApplied } from '../../commands/apply/deploy-shell.ts';
+import { rethrowProblems } from '../../commands/apply/deploy-shell.ts';
 import { StackBuilder } from '../../commands/stack/stack-builder.ts';
-import { revisionOptionsOf } from '../../commands/stack/stack-deploy.ts';
+import { awaitDeploy, deployOptionsOf } from '../../commands/stack/stack-deploy.ts';
 import { readOrigin } from '../../commands/stack/stack-origin.ts';
 import { NotConverged } from '../../wait/not-converged.ts';
 import { createNetwork } from '../steps.ts';
@@ -78,14 +78,16 @@ async function deploy(
   const { connection, terminal, waiting } = context;
   const { input } = found;
   const origin = await readOrigin({ address: connection.address, folder: input.folders.project, message }, terminal);
-  await deployStack(connection.control, request, {
+  const submitted = await deployStack(connection.control, request, {
+    ...deployOptionsOf(connection, input, waiting, terminal),
     onStep: (step) => void (step.kind === 'warning' && request.prepare && warn(terminal, step.message)),
-    wait: (applied, release) => {
-      onWritten?.();
-      return waitForApplied(connection, applied, waiting, terminal, release);
-    },
-    revision: { ...revisionOptionsOf(connection, input, waiting, terminal), file: found.request.file, origin },
+    file: found.request.file,
+    origin,
+    // The way back of an import leads to Compose.
+    onFailure: 'none',
   }).catch(rethrowProblems());
+  onWritten?.();
+  await awaitDeploy(connection, submitted, { ...waiting, stack: request.stack }, terminal);
 }
 
 async function createObjects({ connection, project }: ImportContext, found: Survey): Promise<void> {

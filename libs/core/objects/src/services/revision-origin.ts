@@ -44,6 +44,19 @@ export function authorOf({ user, origin }: StackRevision): string {
   return origin?.login === undefined ? user : `${user} (${origin.login})`;
 }
 
+/** The revision that a rollback restores, with its commit. */
+export function describeTarget({ restoredNumber, origin }: StackRevision): string {
+  return `revision ${restoredNumber ?? ''}${origin?.commit ? ` (${describeCommit(origin)})` : ''}`;
+}
+
+/** Says how to roll back with the backup's data. `target` is the end of the suggested command line. */
+export function adviseOnData(backupId: string, target: string): string {
+  const command = `swarmctl stack rollback --with-data ${target}`;
+  return `Backup ${backupId} has the data from before the release. To go back with it, run "${command}".`;
+}
+
+export const DATA_NOTE = 'Data in volumes is not rolled back, and migrations are neither undone nor run again.';
+
 function toLine(text: string, lengthMax: number): string {
   const line = text.replace(SEPARATORS, ' ').trim();
   return (line.length > lengthMax ? `${line.slice(0, lengthMax - 1)}…` : line).toWellFormed();

@@ -1,5 +1,5 @@
-// A Compose file's `x-upgrade` is stored as labels of its services, which every client keeps and can set.
-import type { BackupSchedule, ServiceSpec } from '@skep/contracts';
+// A Compose file's `x-upgrade` and `x-release` are stored as labels of its services, which every client keeps and can set.
+import type { BackupSchedule, ServiceSpec, WayBack } from '@skep/contracts';
 import type { ProblemList } from '../validation/spec-problem.ts';
 import { findScheduleProblem } from './job-schedule.ts';
 
@@ -9,11 +9,15 @@ export const UPGRADE_LABELS = {
   cron: 'com.skep.upgrade.schedule',
   timeZone: 'com.skep.upgrade.time-zone',
   restoresOnFailure: 'com.skep.upgrade.restore-on-failure',
+  onFailure: 'com.skep.release.on-failure',
 } as const;
+
+export const WAYS_BACK: readonly WayBack[] = ['rollback', 'restore'];
 
 export interface UpgradePolicy {
   readonly schedule: BackupSchedule;
-  readonly restoresOnFailure: boolean;
+  /** Undefined if the file does not say. */
+  readonly restoresOnFailure: boolean | undefined;
 }
 
 export function isLeftOutOfUpgrades({ annotations }: ServiceSpec): boolean {
@@ -25,10 +29,20 @@ export function upgradePolicyOf({ annotations: { labels } }: ServiceSpec): Upgra
   const cron = labels[UPGRADE_LABELS.cron];
   if (cron === undefined) return undefined;
   const schedule = { cron, timeZone: labels[UPGRADE_LABELS.timeZone] ?? '' };
-  return { schedule, restoresOnFailure: labels[UPGRADE_LABELS.restoresOnFailure] === 'true' };
+  const restores = labels[UPGRADE_LABELS.restoresOnFailure];
+  return { schedule, restoresOnFailure: restores === undefined ? undefined : restores === 'true' };
 }
 
-export function checkUpgradeSchedule(list: ProblemList, spec: ServiceSpec): void {
+/** What the first of the specs that has a way back declares. */
+export function declaredWayBackOf(specs: readonly ServiceSpec[]): WayBack | undefined {
+  const declared = specs.map(({ annotations }) => annotations.labels[UPGRADE_LABELS.onFailure]).find(Boolean);
+  return WAYS_BACK.find((one) => one === declared);
+}
+
+export function checkUpgradePolicy(list: ProblemList, spec: ServiceSpec): void {
+  const wayBack = spec.annotations.labels[UPGRADE_LABELS.onFailure];
+  if (wayBack !== undefined && declaredWayBackOf([spec]) === undefined)
+    list.add('annotations.labels', wayBack, `"rollback" or "restore" as the value of ${UPGRADE_LABELS.onFailure}`);
   const schedule = upgradePolicyOf(spec)?.schedule;
   const problem = schedule && findScheduleProblem(schedule);
   if (schedule === undefined || problem === undefined) return;

@@ -16,7 +16,7 @@ import { checkRoutes } from './route-check.ts';
 import { checkLogDriver } from './security-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkAliases, checkLabels, checkName } from './text-check.ts';
-import { checkUpgradeSchedule, UPGRADE_LABELS } from '../services/upgrade-policy.ts';
+import { checkUpgradePolicy, UPGRADE_LABELS } from '../services/upgrade-policy.ts';
 import { SHARE_VOLUMES_LABEL } from '../volumes/volume-sharing.ts';
 
 const COUNT_MAX = 0xffff_ffff;
@@ -35,7 +35,7 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
     const expected = `"true" or "false" as the value of ${label}`;
     list.check(given === 'true' || given === 'false', 'annotations.labels', given, expected);
   }
-  checkUpgradeSchedule(list, spec);
+  checkUpgradePolicy(list, spec);
   checkTask(list, spec.task);
   checkPredefinedNetwork(list, spec);
   if (spec.mode.kind === 'replicated' && spec.mode.replicas !== undefined) {

@@ -29,7 +29,7 @@ function objectsAt(atMs) {
     service,
     task: aTask({ serviceId: service.id, ...task }),
     container: aContainer({ leasedUntilMs: atMs }),
-    revision: { id: 'shop.1', meta: service.meta, watch: { leasedUntilMs: atMs, release: { appliedAtMs: atMs } } },
+    revision: { id: 'shop.1', meta: service.meta, watch: { release: { appliedAtMs: atMs } } },
     pin: {
       id: 'data',
       meta: service.meta,

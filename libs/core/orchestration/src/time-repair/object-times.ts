@@ -16,7 +16,7 @@ import { BACK_OFF_MS_MAX } from '../slots/back-off.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
 import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
 
-/** Longer than any lease that the API takes on a container's record or a stack. */
+/** Longer than any lease that the API takes on a container's record. */
 const LEASE_MS_MAX = 60_000;
 
 /** Rebalancing, state backups and the pruning of the backup repository. */
@@ -88,10 +88,10 @@ export function repairPin(pin: VolumePin, now: number): VolumePin {
   );
 }
 
-/** The lease of a deploy's client, and the stability check and timeout of its release. */
+/** The stability check and timeout of a release. */
 export function repairRevision(revision: StackRevision, now: number): StackRevision {
   return withRepaired(revision, 'watch', (watch) =>
-    withRepaired(repairLease(watch, now), 'release', (release) => withPastTimes(release, now, 'appliedAtMs')),
+    withRepaired(watch, 'release', (release) => withPastTimes(release, now, 'appliedAtMs')),
   );
 }
 

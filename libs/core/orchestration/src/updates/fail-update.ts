@@ -4,6 +4,7 @@ import type { Service, ServiceSpec, UpdateStatus } from '@skep/contracts';
 import { resolveUpdateConfig, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
+import { latestUpgradeOf } from '../stack-operations.ts';
 import type { ServiceContext } from '../task-condition.ts';
 import { keepsData } from '../verdicts/backends.ts';
 import type { FailedAnswers } from '../verdicts/judge-answers.ts';
@@ -54,7 +55,7 @@ export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdi
 
 /** Whether this rollback is for the stack's upgrade to decide. Only it knows if the old images may run on the data. */
 function isLeftToUpgrade(view: StoreView, from: ServiceSpec, to: ServiceSpec): boolean {
-  const upgrade = view.get('upgrade', stackOfSpec(from) ?? '')?.latest;
+  const upgrade = latestUpgradeOf(view, stackOfSpec(from) ?? '');
   if (upgrade === undefined || upgrade.outcome === 'succeeded') return false;
   return upgrade.changes.some(
     ({ before, after }) => after === from.task.container.image && before === to.task.container.image,

@@ -14,6 +14,8 @@ export interface ReleaseVerdict {
   readonly failedPaths?: FailedPaths | undefined;
   /** It has failed in a way that must not start a rollback. */
   readonly staysDeployed?: boolean;
+  /** It has failed only because work that runs once has outlasted the timeout. That work keeps running. */
+  readonly isUnfinished?: boolean;
   /** Every service has its tasks, and at most a monitor period is left. */
   readonly isSettled?: boolean;
 }

@@ -1,14 +1,14 @@
 import { hash, randomUUID } from 'node:crypto';
-import type { PlanChangesResponse, ResolveImageResponse } from '@skep/contracts';
+import type { DeployWrites, Operation, PlanChangesResponse, ResolveImageResponse } from '@skep/contracts';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import {
   DeployError,
+  type DeployOptions,
   deployStack,
   findLostVariables,
   findMissingVolumes,
   type ImageResolver,
   planStack,
-  type RevisionOptions,
   type StackRequest,
   type Stacks,
   type VariableUse,
@@ -23,6 +23,7 @@ import { StackReaders, withoutDirectory } from './stack-readers.ts';
 
 /** The default of "stack deploy --timeout". */
 const DEPLOY_TIMEOUT_MS = 2 * 60_000;
+const POLL_MS = 250;
 
 const threads = new StackReaders();
 
@@ -39,13 +40,15 @@ export const plan: PageHandler<'planStack'> = (request, call) =>
 export const deploy = (request: StackFileRequest, call: StackCall, readers: Readers = threads): Promise<void> =>
   withStack(request, call, { readers, isPlan: false }, async (control, stack, warnings, source) => {
     try {
-      await deployStack(control, stack, {
-        revision: { ...revisionOptions(call), ...source },
-        beforeChange: async (dryRun) => {
+      const submitted = await deployStack(control, stack, {
+        ...deployOptions(call),
+        ...source,
+        beforeChange: (dryRun) => {
           if (request.planDigest !== undefined && request.planDigest !== digestOf(dryRun)) throw new OutdatedPlan();
         },
         onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
       });
+      submitted.report(await awaitWrites(call, stack.stack, submitted.operation));
       return {};
     } catch (error) {
       if (!(error instanceof OutdatedPlan)) throw error;
@@ -65,18 +68,37 @@ function digestOf({ services }: PlanChangesResponse): string {
   return hash('sha256', JSON.stringify(changes));
 }
 
-function revisionOptions(call: StackCall): RevisionOptions {
+function deployOptions(call: StackCall): Omit<DeployOptions, 'onStep'> {
   return {
-    ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), rollbackOnFailure: false },
+    stacks: clientOf(call, 'Stacks'),
+    token: randomUUID(),
     timeoutMs: DEPLOY_TIMEOUT_MS,
+    isAwaited: false,
     sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
-    onBusy: ({ user }, migration) => {
+    onBusy: ({ operation, migration }) => {
       const work = migration
         ? `The migration ${migration} is running`
-        : `${user || 'The leader'} is deploying this stack`;
+        : `${operation?.user || 'The leader'} is deploying this stack`;
       throw new DeployError([{ kind: 'refused', message: `${work}. Try again when that has ended.` }]);
     },
   };
+}
+
+/** A backup may come first. Throws DeployError if the deploy ends before it has written its services. */
+async function awaitWrites(
+  { api, context, clock }: StackCall,
+  stack: string,
+  submitted: Operation,
+): Promise<DeployWrites> {
+  let operation: Operation | undefined = submitted;
+  while (operation !== undefined && operation.writes === undefined && operation.phase !== 'ended') {
+    await clock.sleep(POLL_MS, context.signal);
+    context.signal.throwIfAborted();
+    ({ operation } = await api.Stacks.getOperation({ stack, id: submitted.id }, context));
+  }
+  if (operation?.writes !== undefined) return operation.writes;
+  const message = operation ? `${operation.error} ${operation.summary}`.trim() : 'The stack was removed.';
+  throw new DeployError([{ kind: 'refused', message }]);
 }
 
 async function withStack(

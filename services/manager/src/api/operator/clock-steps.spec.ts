@@ -24,35 +24,6 @@ it('completes the stability check of a service across a step forward', async () 
   expect(await verdict()).toBe('succeeded');
 });
 
-it('makes a second deploy wait for the first across a step forward', async () => {
-  const { world, api, stepForward } = setUp();
-  const begin = (token) =>
-    api.Stacks.beginDeploy({ stack: 'shop', token, timeoutMs: 0, rollbackOnFailure: false }, aCall());
-  const advance = (step) => api.Stacks.advanceDeploy({ stack: 'shop', token: 'first', step, file: '' }, aCall());
-  await begin('first');
-  await world.deploy([member('web', 'web:1')], 1_000);
-  await advance('applied');
-  stepForward();
-  expect((await begin('second')).busyWith).toMatchObject({ state: 'converging' });
-  await advance('renew');
-  expect((await begin('second')).busyWith).toMatchObject({ state: 'converging' });
-});
-
-it('makes a second deploy wait for the first when a step back is followed', async () => {
-  const { world, api } = setUp();
-  const { clock } = world.fixture;
-  const begin = (token) =>
-    api.Stacks.beginDeploy({ stack: 'shop', token, timeoutMs: 0, rollbackOnFailure: false }, aCall());
-  await begin('first');
-  await world.deploy([member('web', 'web:1')], 90_000);
-  clock.wallTimeMs = () => clock.nowMs - 59_000;
-  for (const step of ['applied', 'renew', 'renew']) {
-    await api.Stacks.advanceDeploy({ stack: 'shop', token: 'first', step, file: '' }, aCall());
-    clock.pass(20_000);
-  }
-  expect((await begin('second')).busyWith).toMatchObject({ state: 'converging' });
-});
-
 it('restarts the timeout of a change after a step forward', async () => {
   const { world, api, stepForward } = setUp();
   await world.deploy([member('web', 'web:1')], 0);

@@ -193,6 +193,9 @@ export const OPERATOR_METHODS: MethodTable = {
     // The changes of a deploy have their own records.
     beginDeploy: { ...CHANGE_STACK, isAudited: false },
     advanceDeploy: { ...CHANGE_STACK, isAudited: false },
+    submitDeploy: { ...CHANGE_STACK, isAudited: false },
+    getOperation: { ...CHANGE_STACK, ...LEADER_READ },
+    cancelOperation: CHANGE_STACK,
     spreadFiles: { ...CHANGE_STACK, ...READ, filter: nothingHidden, quota: 'node-requests' },
     prepareImage: { ...CHANGE_STACK, ...READ, filter: nothingHidden },
     rollBackStack: CHANGE_STACK,

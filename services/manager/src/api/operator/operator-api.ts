@@ -1,5 +1,6 @@
 import { isInScope } from '@skep/access';
 import { mustExist } from '@skep/base';
+import { runningOperationOf } from '@skep/orchestration';
 import type { Logger, RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
@@ -28,10 +29,11 @@ import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
 import { listMaintenances, type MaintenanceDependencies, maintenanceHandlers } from './routes/maintenance-handlers.ts';
 import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
+import { deployHandlers } from './stacks/deploy-handlers.ts';
+import { stackOperationHandlers } from './stacks/operation-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
 import type { SuccessorDependencies } from '../../orchestration/revisions/successor-images.ts';
 import { upgradeHandlers } from './upgrades/upgrade-handlers.ts';
-import { runningUpgradeOf } from '../../state/stack-upgrades.ts';
 import { outdatedFollowersOf, uncheckedFollowersOf } from '../../engines/images/followed-tags.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
@@ -84,6 +86,8 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Control: withVolumeWarnings(withImageLosses(checked, dependencies), dependencies),
     Stacks: {
       ...stackHandlers(access, withPlans),
+      ...deployHandlers(access, withPlans),
+      ...stackOperationHandlers(access, withPlans),
       ...maintenanceHandlers(access, dependencies),
       spreadFiles: async (request, { signal }) =>
         spreadFiles(dependencies.pool, await takeInventory(dependencies.pool, signal), request, signal),
@@ -104,9 +108,9 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
         const isVisible = ({ stack }: { readonly stack: string }): boolean => isInScope(principal, stack || undefined);
-        // An upgrade ends its own maintenance, and its activity mentions that.
+        // An operation ends its own maintenance, and its activity mentions that.
         const maintenances = listMaintenances(store.view).filter(
-          (one) => isVisible(one) && runningUpgradeOf(store.view, one.stack)?.ownsMaintenance !== true,
+          (one) => isVisible(one) && runningOperationOf(store.view, one.stack)?.ownsMaintenance !== true,
         );
         const outdated = outdatedFollowersOf(store.view).filter(isVisible);
         const unchecked = uncheckedFollowersOf(store.view).filter(isVisible);

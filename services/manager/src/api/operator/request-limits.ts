@@ -54,13 +54,14 @@ function refuseLargeRequest(view: StoreView, method: string, { spec, changes, ..
     isObjectKind(kind) && (kind === 'cluster' ? view.cluster() : view.get(kind, others[`${kind}Id`] as string));
   refuseEntries('spec', spec, stored, SPEC_ENTRIES_MAX);
   for (const [at, change] of ((changes ?? []) as readonly PlannedSpec[]).entries()) {
-    const named = change.spec && view.byName(change.kind, change.spec.annotations.name);
+    const named = change.spec && view.byName(change.kind ?? 'service', change.spec.annotations.name);
     refuseEntries(`changes[${at}].spec`, change.spec, named, SPEC_ENTRIES_MAX);
   }
 }
 
 interface PlannedSpec {
-  readonly kind: 'service' | 'network' | 'secret' | 'config' | 'volume';
+  /** A deploy submits only services. */
+  readonly kind?: 'service' | 'network' | 'secret' | 'config' | 'volume';
   readonly spec?: { readonly annotations: Annotations };
 }
 

@@ -1,5 +1,6 @@
 import type { Cluster, Node, VolumePin } from '@skep/contracts';
 import { mustExist } from '@skep/base';
+import { runningOperationOf } from '@skep/orchestration';
 import type { LogIndex } from '@skep/raft';
 import { withDoubt } from '@skep/scheduling';
 import type { Store, StoreAction } from '@skep/store';
@@ -37,11 +38,12 @@ export function adoptBackup(
     const object = withDoubt(withoutOperation(pin, change.atMs), change.savedAtMs);
     if (object !== pin) actions.push({ action: 'update', kind: 'pin', object });
   }
-  // A running upgrade has long ended too. Continuing it could restore its backup over newer data.
-  for (const { latest, ...record } of store.list('upgrade')) {
-    if (latest === undefined || latest.phase === 'ended') continue;
+  // A stack's running operation has long ended too. Continuing it could restore its backup over newer data.
+  for (const { latest: _, running: __, ...record } of store.list('upgrade')) {
+    const running = runningOperationOf(store, record.id);
+    if (running === undefined) continue;
     actions.push({ action: 'update', kind: 'upgrade', object: record });
-    if (latest.ownsMaintenance && store.get('maintenance', record.id))
+    if (running.ownsMaintenance && store.get('maintenance', record.id))
       actions.push({ action: 'remove', kind: 'maintenance', id: record.id });
   }
   const outcome = store.apply(change.index, { atMs: change.atMs, preconditions: [], actions });

@@ -1,6 +1,7 @@
 // What receivers are told although it is no problem.
 import { nameSome } from '@skep/base';
 import type { Receiver } from '@skep/contracts';
+import { latestUpgradeOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { outdatedFollowersOf } from '../../engines/images/followed-tags.ts';
 import { nameOf } from '../../state/revision-content.ts';
@@ -22,7 +23,8 @@ export function computeNews(view: StoreView): readonly NewsItem[] {
     const names = outdated.get(tag)?.map(({ service }) => nameOf(service));
     return { id: `${tag}@${digest}`, text: names && `NEW IMAGE: ${tag}, for ${nameSome(names, NAMED_MAX)}` };
   });
-  const upgrades = view.list('upgrade').flatMap(({ id: stack, latest }) => {
+  const upgrades = view.list('upgrade').flatMap(({ id: stack }) => {
+    const latest = latestUpgradeOf(view, stack);
     if (latest?.isScheduled !== true || latest.outcome !== 'succeeded') return [];
     return { id: latest.id, text: `UPGRADED: ${stack}. ${latest.summary}`, endedAtMs: latest.endedAtMs ?? 0 };
   });

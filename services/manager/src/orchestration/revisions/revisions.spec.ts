@@ -1,13 +1,10 @@
-import { deployStack } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, operatorApiOf } from '../../../testing/control-fixture.ts';
-import { checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
-import { silentLogger } from '../../../testing/silent-logger.ts';
+import { submit } from '../../../testing/deploy-world.ts';
+import { aLeader, checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
 import { stackProblems, withFailedReleases } from '../../monitoring/problems/stack-problems.ts';
-import { RevisionController } from './revision-controller.ts';
-import { LEASE_MS } from './leases.ts';
 import { REVISIONS_MAX } from './revision-history.ts';
 
 const labels = { [STACK_LABEL]: 'shop' };
@@ -40,13 +37,7 @@ function cluster() {
   const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
   const client = (name, user) =>
     Object.fromEntries(Object.entries(api[name]).map(([method, run]) => [method, (request) => run(request, as(user))]));
-  const controller = new RevisionController({
-    store,
-    clock,
-    logger: silentLogger(),
-    control: api.Control,
-    prepareImages: async () => {},
-  });
+  const controller = aLeader({ store, clock }, api);
   const reconcile = () => checkStacks(controller);
 
   const settle = (stateOf = ({ task }) => (task.restart?.condition === 'none' ? 'complete' : 'running')) => {
@@ -81,21 +72,21 @@ function cluster() {
     await reconcile();
     throw new Error('web exited\nits log');
   };
-  const deploy = (services, { files = [], user, wait = succeed, detach = false, prune = true, ...revision } = {}) =>
-    deployStack(
-      client('Control', user),
-      { stack: 'shop', prune, desired: { networks: [], volumes: [], files, services } },
-      {
-        onStep: () => undefined,
-        ...(detach ? {} : { wait }),
-        revision: {
-          ...{ stacks: client('Stacks', user), token: objectId(), file: {}, rollbackOnFailure: false },
-          ...{ timeoutMs: 120_000, onBusy: () => undefined },
-          sleep: (durationMs, signal) => clock.sleep(durationMs, signal),
-          ...revision,
-        },
-      },
-    );
+  const deploy = async (
+    services,
+    { files = [], user, wait = succeed, detach = false, prune = true, rollbackOnFailure, ...options } = {},
+  ) => {
+    const request = { stack: 'shop', prune, desired: { networks: [], volumes: [], files, services } };
+    const submitted = await submit(client('Control', user), request, {
+      stacks: client('Stacks', user),
+      timeoutMs: 120_000,
+      isAwaited: !detach,
+      onFailure: rollbackOnFailure ? 'rollback' : undefined,
+      sleep: (durationMs, signal) => clock.sleep(durationMs, signal),
+      ...options,
+    });
+    if (!detach) await wait().finally(submitted.detach);
+  };
   const rollBack = async (request = {}, user = undefined) => {
     await client('Stacks', user).rollBackStack({ stack: 'shop', ...request });
     await reconcile();
@@ -212,7 +203,7 @@ describe("a stack's history", () => {
     await deploy([web('web:1')]);
     await client('Control').removeService({ reference: 'shop_web' });
     await reconcile();
-    expect([await history(), await reconcile()]).toEqual([[], false]);
+    expect(await history()).toEqual([]);
   });
 });
 
@@ -313,17 +304,6 @@ describe('a deploy with a rollback on failure', () => {
     expect([images(), (await history())[0]]).toEqual([['web:fix'], '3 rollback superseded']);
   });
 
-  it('leaves a hotfix that comes after its client has died', async () => {
-    const { clock, client, deploy, reconcile, update, history } = cluster();
-    await deploy([web('web:1')]);
-    await client('Stacks').beginDeploy({ stack: 'shop', token: 't', rollbackOnFailure, timeoutMs: 0 });
-    clock.pass(LEASE_MS / 2);
-    await update('shop_web', { task: web('web:fix').spec.task });
-    clock.pass(LEASE_MS / 2);
-    await reconcile();
-    expect(await history()).toEqual(['2 deploy superseded', '1 deploy succeeded']);
-  });
-
   it('is judged by the leader once its client has detached', async () => {
     const { deploy, reconcile, settle, images, revisions } = cluster();
     await deploy([migrate('app:1')]);
@@ -349,21 +329,6 @@ describe('a deploy with a rollback on failure', () => {
     await reconcile();
     expect(await history()).toEqual(['3 rollback applying', '2 deploy failed undone', '1 deploy succeeded']);
   });
-
-  it('goes back when its client dies halfway through its changes', async () => {
-    const { clock, client, deploy, reconcile, update, images } = cluster();
-    await deploy([web('web:1'), service('api', 'api:1')]);
-    await client('Stacks').beginDeploy({ stack: 'shop', token: 't', rollbackOnFailure, timeoutMs: 0 });
-    await update('shop_web', { task: web('web:2').spec.task });
-    await reconcile();
-    expect(images()).toEqual(['web:2', 'api:1']);
-    clock.pass(LEASE_MS);
-    await reconcile();
-    await reconcile();
-    expect(images()).toEqual(['web:1', 'api:1']);
-    const late = client('Stacks').advanceDeploy({ stack: 'shop', token: 't', step: 'applied', file: '', error: '' });
-    expect((await failureOf(late)).code).toBe('aborted');
-  });
 });
 
 describe('two deploys of one stack', () => {
@@ -373,7 +338,7 @@ describe('two deploys of one stack', () => {
     const first = deploy([web('web:1')], { user: 'ci', wait: () => (waiting.resolve(), released.promise) });
     await waiting.promise;
     const second = deploy([web('web:2')], { onBusy: busy.resolve });
-    expect(await busy.promise).toMatchObject({ user: 'ci', watch: { token: '' } });
+    expect(await busy.promise).toMatchObject({ busyWith: { watch: { token: '' } }, operation: { user: 'ci' } });
     expect(images()).toEqual(['web:1']);
     released.resolve();
     await first;

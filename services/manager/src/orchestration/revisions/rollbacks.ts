@@ -1,4 +1,4 @@
-// When a rollback starts, and where it goes. The RevisionController applies it.
+// When a rollback starts, and where it goes. The stack's operation applies it.
 import { nameSome } from '@skep/base';
 import type { RevisionOrigin, StackRevision } from '@skep/contracts';
 import { normaliseOrigin } from '@skep/objects';

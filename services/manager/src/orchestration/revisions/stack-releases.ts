@@ -1,7 +1,8 @@
-// The revisions' side of a stack's backups and restores. The RevisionController applies and judges what begins here.
+// The revisions' side of a stack's backups and restores. The stack's operation applies and judges what begins here.
+import { until } from '@skep/adapter-system';
 import type { Service, StackOperation, StackRevision } from '@skep/contracts';
-import { stackOfSpec } from '@skep/objects';
-import type { Timeline } from '@skep/orchestration';
+import { routesOf, stackOfSpec } from '@skep/objects';
+import { runningOperationOf, type Timeline } from '@skep/orchestration';
 import { mapView, type StoreView } from '@skep/store';
 import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
@@ -10,13 +11,12 @@ import { revisionsOf } from '../../state/stack-revisions.ts';
 import { OperationFailure } from '../../volumes/local-volumes/operation-errors.ts';
 import type { RestoredRelease } from '../../volumes/local-volumes/operations/operation-state.ts';
 import type { StackReleases } from '../../volumes/local-volumes/stack-releases.ts';
+import { StackDraft } from '../operations/stack-draft.ts';
 import { findHealthy, recordPresent } from './present-state.ts';
 import { protectedMigrations } from './protected-migrations.ts';
 import { asService, withPresentPolicies } from './restored-policies.ts';
-import { RevisionHistory } from './revision-history.ts';
+import type { RevisionHistory } from './revision-history.ts';
 import { beginRollback } from './rollbacks.ts';
-
-const POLL_MS = 50;
 
 type Dependencies = Pick<LoopDependencies, 'store' | 'clock' | 'logger'> & { readonly timeline?: Timeline };
 
@@ -48,6 +48,22 @@ export class RevisionReleases implements StackReleases {
   isHealthy(stack: string): boolean {
     const history = this.draft(stack);
     return history.newest?.state === 'succeeded' && findHealthy(history).length === history.services.length;
+  }
+
+  mustClose({ id, name }: StackOperation): boolean {
+    const { operation, view, services } = this.draft(name);
+    const isOpen =
+      view.get('maintenance', name) === undefined && services.some(({ spec }) => routesOf(spec).length > 0);
+    return operation?.partId === id && operation.onFailure === 'restore' && (isOpen || operation.phase === 'closing');
+  }
+
+  async close(backup: StackOperation, signal: AbortSignal): Promise<void> {
+    const { view } = this.dependencies.store;
+    const isClosing = (): boolean => runningOperationOf(view, backup.name)?.phase === 'closing';
+    await this.change(backup.name, signal, (draft) => {
+      if (this.mustClose(backup) && !isClosing() && draft.running.stopReason === undefined) draft.closeRoutes();
+    });
+    await this.waitUntil(signal, () => !isClosing());
   }
 
   noteBackup(stack: string, number: number, backupId: string, signal: AbortSignal): Promise<void> {
@@ -114,12 +130,12 @@ export class RevisionReleases implements StackReleases {
       .reverse();
   }
 
-  private draft(stack: string): RevisionHistory {
+  private draft(stack: string): StackDraft {
     const { store, clock, timeline } = this.dependencies;
-    return new RevisionHistory(store.view, stack, clock.wallTimeMs(), timeline);
+    return new StackDraft(store.view, stack, clock.wallTimeMs(), timeline);
   }
 
-  private change(stack: string, signal: AbortSignal, edit: (history: RevisionHistory) => void): Promise<void> {
+  private change(stack: string, signal: AbortSignal, edit: (history: StackDraft) => void): Promise<void> {
     return proposeUntilApplied(this.dependencies, signal, () => {
       const history = this.draft(stack);
       edit(history);
@@ -127,12 +143,10 @@ export class RevisionReleases implements StackReleases {
     });
   }
 
-  /** The RevisionController ends each of these waits, at the latest with the revision's timeout. */
+  /** The stack's operation ends each of these waits. */
   private async waitUntil(signal: AbortSignal, condition: () => boolean): Promise<void> {
-    while (!condition()) {
-      await this.dependencies.clock.sleep(POLL_MS, signal);
-      signal.throwIfAborted();
-    }
+    await until(condition, (listener) => this.dependencies.store.subscribe(listener), signal);
+    signal.throwIfAborted();
   }
 }
 

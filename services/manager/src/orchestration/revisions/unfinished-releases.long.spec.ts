@@ -6,7 +6,6 @@ import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { ReleaseWorld } from '../../../testing/release-world.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { migrationWarnings } from '../../volumes/backups/staging/migration-warnings.ts';
-import { RevisionController } from './revision-controller.ts';
 
 class Shop extends ReleaseWorld {
   async release(services, seconds = 30) {
@@ -465,13 +464,7 @@ it("does not count the leader's own stall against a release", async () => {
   const { clock } = shop.fixture;
   await shop.release({ web: { image: 'web:1' } }, 0);
   const stop = new AbortController();
-  const run = new RevisionController({
-    prepareImages: async () => {},
-    failures: NO_FAILURES,
-    ...shop.fixture,
-    logger: shop.logger,
-    control: shop.api.Control,
-  }).run(stop.signal);
+  const run = shop.newLeader({ failures: NO_FAILURES }).run(stop.signal);
   const stateAfter = async (stepsMs) => {
     for (const stepMs of stepsMs) {
       clock.pass(stepMs);

@@ -2,13 +2,11 @@
 import { nameSome } from '@skep/base';
 import type { ImageChange, Service, ServiceSpec, UpgradeStackRequest } from '@skep/contracts';
 import { emptyPlacement, upgradePolicyOf } from '@skep/objects';
-import { stackRestoreOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { type Follower, followersOf, freshnessOf, whyHeld } from '../../engines/images/followed-tags.ts';
 import { nameOf, stayingServices } from '../../state/revision-content.ts';
 import { recordPresent } from '../revisions/present-state.ts';
-import { protectedMigrations } from '../revisions/protected-migrations.ts';
 import { inDependencyOrder } from '../revisions/restore-steps.ts';
 import type { RevisionHistory } from '../revisions/revision-history.ts';
 
@@ -84,12 +82,6 @@ export function upgradedSpecOf({ spec }: Service, { after: image, platforms }: I
   const { container, placement = emptyPlacement() } = spec.task;
   const task = { ...spec.task, container: { ...container, image }, placement: { ...placement, platforms } };
   return { ...spec, task };
-}
-
-/** Whether a release, its migration or a restore has yet to end. */
-export function isChanging(history: RevisionHistory): boolean {
-  const { view, stack, newest } = history;
-  return newest?.watch !== undefined || protectedMigrations(history).length > 0 || !!stackRestoreOf(view, stack);
 }
 
 /**

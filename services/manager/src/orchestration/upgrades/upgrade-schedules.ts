@@ -1,13 +1,12 @@
-import type { Upgrade, UpgradesMethods } from '@skep/contracts';
+import type { Operation, UpgradesMethods } from '@skep/contracts';
 import { computeScheduleStep, stackOfSpec, type UpgradePolicy, upgradePolicyOf } from '@skep/objects';
-import { historyOf } from '@skep/orchestration';
+import { historyOf, latestUpgradeOf, runningOperationOf } from '@skep/orchestration';
 import { ownCall, type Random, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ChangeEvent, type StoreView, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
-import { revisionsOf } from '../../state/stack-revisions.ts';
-import { runningUpgradeOf, writeUpgrades } from '../../state/stack-upgrades.ts';
-import { mayPass } from '../revisions/revision-controller.ts';
+import { mayPass } from '../operations/operation-runner.ts';
+import { newOperation, StackDraft } from '../operations/stack-draft.ts';
 import { shortened } from '../revisions/revision-history.ts';
 
 /** The user of a scheduled upgrade. */
@@ -29,7 +28,8 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
 
   protected override follow(event: ChangeEvent): void {
     const hasPolicy = event.kind === 'service' && upgradePolicyOf(event.object.spec) !== undefined;
-    if (hasPolicy || event.kind === 'upgrade' || event.kind === 'cluster') this.mark(CLUSTER_KEY);
+    const hasSchedule = event.kind === 'upgrade' && event.object.schedule !== undefined;
+    if (hasPolicy || hasSchedule || event.kind === 'cluster') this.mark(CLUSTER_KEY);
   }
 
   protected async runJob(_key: string, signal: AbortSignal): Promise<number | undefined> {
@@ -57,10 +57,11 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
     if (step.kind === 'wait') return (step.untilMs ?? Infinity) - nowMs;
     let problem = step.kind === 'miss' ? MISSED : undefined;
     if (step.kind === 'run') {
-      if (store.view.list('upgrade').some(({ id }) => runningUpgradeOf(store.view, id))) return BUSY_PAUSE_MS;
+      if (store.view.list('upgrade').some(({ id }) => runningOperationOf(store.view, id)?.kind === 'upgrade'))
+        return BUSY_PAUSE_MS;
       const request = { stack, services: [], withoutBackup: false, validateOnly: false, plannedImages: [] };
       try {
-        await upgradeStack({ ...request, restoreOnFailure: policy.restoresOnFailure }, ownCall(signal));
+        await upgradeStack({ ...request, restoreOnFailure: false }, ownCall(signal));
       } catch (error) {
         if (!(error instanceof RpcError) || signal.aborted) throw error;
         if (mayPass(error)) return BUSY_PAUSE_MS;
@@ -68,12 +69,13 @@ export class UpgradeSchedules extends KeyedJobs<Dependencies> {
       }
     }
     await proposeUntilApplied(this.dependencies, signal, () => {
-      const last = store.view.get('upgrade', stack)?.latest;
+      const draft = new StackDraft(store.view, stack, nowMs);
+      const last = latestUpgradeOf(store.view, stack);
       // A stopped upgrade's summary says how to get the stack working again, so a refusal must not replace it.
-      const hasStopped = last?.outcome === 'stopped' && last.revision === revisionsOf(store.view, stack)[0]?.number;
-      const isFailure = problem !== undefined && !hasStopped && runningUpgradeOf(store.view, stack) === undefined;
-      const latest = isFailure && { latest: refusedUpgrade(random.objectId(), problem ?? '', nowMs) };
-      return writeUpgrades(store.view, stack, { schedule: step.status, ...latest });
+      const hasStopped = last?.outcome === 'stopped' && last.revision === draft.newest?.number;
+      if (problem !== undefined && !hasStopped) draft.noteEnded(refusedUpgrade(random.objectId(), problem, nowMs));
+      draft.schedule = step.status;
+      return draft.toChange();
     });
     return 0;
   }
@@ -93,11 +95,12 @@ function policiesOf(view: StoreView): ReadonlyMap<string, UpgradePolicy> {
   );
 }
 
-function refusedUpgrade(id: string, problem: string, nowMs: number): Upgrade {
+function refusedUpgrade(id: string, problem: string, nowMs: number): Operation {
   return {
-    ...{ id, user: SCHEDULE_USER, isScheduled: true, changes: [], timeoutMs: 0 },
-    ...{ takesBackup: false, restoresOnFailure: false, ownsMaintenance: false },
-    ...{ phase: 'ended', outcome: 'not-started', startedAtMs: nowMs, endedAtMs: nowMs },
-    ...{ summary: shortened(problem), error: '' },
+    ...newOperation({ id, kind: 'upgrade', user: SCHEDULE_USER, phase: 'ended' }, nowMs),
+    isScheduled: true,
+    outcome: 'not-started',
+    endedAtMs: nowMs,
+    summary: shortened(problem),
   };
 }

@@ -13,11 +13,12 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { BACKUP_STATE } from '../local-volumes/operations/operation-state.ts';
 import { holdsUsersSinceMs } from '../local-volumes/operations/phases.ts';
 import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
-import { UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
+import { awaitStopTurn, UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
 import { isStopping } from './policies/backup-sets.ts';
 import { unpauseUsers, whilePaused } from './saving/paused-containers.ts';
 import type { RepositoryTurns } from './restic/repository-turns.ts';
+import { withLockWait } from './restic/repository-locks.ts';
 import { mustShareRepository, openRepository } from './restic/opening.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import { ResticFailure } from './restic/restic.ts';
@@ -146,7 +147,7 @@ async function backUp(
   const whole = stack && describeWhole(group, revision);
   const savers = await group.each((run) => VolumeSaver.plan(run, turns, found ?? [], whole));
   const saverOf = (run: OperationRun): VolumeSaver => mustExist(savers[group.parts.indexOf(run)], "a part's saver");
-  await saveAll(group, saverOf);
+  await saveAll(group, saverOf, turns);
   for (const saver of savers) saver.checkContents();
   if (stack) {
     const running = await context.releases.findRunning(stack.name, lead.signal);
@@ -217,7 +218,11 @@ function withOrigin(pin: VolumePin, sinceMs: number, takenAtMs: number | undefin
  * A first pass uploads most of the data while the users still run. Dumps come before the shared pause, and live copies
  * after it, so that a database names no file that the backup lacks.
  */
-async function saveAll(group: OperationGroup, saverOf: (run: OperationRun) => VolumeSaver): Promise<void> {
+async function saveAll(
+  group: OperationGroup,
+  saverOf: (run: OperationRun) => VolumeSaver,
+  turns: RepositoryTurns,
+): Promise<void> {
   const permits = new Permits(PARALLEL_PARTS_MAX);
   const saveEach = (parts: readonly OperationRun[], work: (saver: VolumeSaver) => Promise<void>): Promise<unknown> =>
     group.each((run) => permits.hold(run.signal, () => work(saverOf(run))), parts);
@@ -229,6 +234,7 @@ async function saveAll(group: OperationGroup, saverOf: (run: OperationRun) => Vo
   const withMethod = (method: string): OperationRun[] => group.parts.filter((run) => saverOf(run).method === method);
   const held = group.parts.filter((run) => isStopping(saverOf(run).method));
   await step('copying', held);
+  await closeSite(group, held, turns);
   await step('dumping', withMethod('dump'));
   if (held.length > 0) {
     await group.save({ phase: 'stopping' });
@@ -240,6 +246,26 @@ async function saveAll(group: OperationGroup, saverOf: (run: OperationRun) => Vo
     await releaseUsers(group);
   }
   await step('copying', withMethod('live'));
+}
+
+/**
+ * Closes the routes of a release that restores this backup on failure. Whatever the rest of the backup could have to
+ * wait for is awaited first, while the site still serves.
+ */
+async function closeSite(group: OperationGroup, held: readonly OperationRun[], turns: RepositoryTurns): Promise<void> {
+  const { lead, stack } = group;
+  const { context } = lead;
+  if (stack === undefined || !context.releases.mustClose(stack)) return;
+  await awaitStopTurn(group, (run) => (held.includes(run) ? 'pause' : undefined));
+  const restic = resticOf(lead, lead.operation.sourceNodeId);
+  const lock = { purpose: 'lock the repository', command: ['restic', 'cat', 'config'], isQuery: true };
+  await withLockWait(
+    { ...context, turns },
+    restic,
+    () => restic.run(lock),
+    (awaited) => lead.reportWait(awaited),
+  );
+  await context.releases.close(stack, lead.signal);
 }
 
 /**

@@ -15,6 +15,10 @@ export interface StackReleases {
   ): Promise<{ readonly revision?: StackRevision } | undefined>;
   /** Whether the newest revision has succeeded, and all services are healthy. */
   isHealthy(stack: string): boolean;
+  /** Whether a release that restores this backup on failure has yet to close its routes. */
+  mustClose(backup: StackOperation): boolean;
+  /** Resolves once no visitor can write any more. The release cancels the backup if that cannot be achieved. */
+  close(backup: StackOperation, signal: AbortSignal): Promise<void>;
   /** Names the backup in the revision, if its deploy still waits for that. */
   noteBackup(stack: string, number: number, backupId: string, signal: AbortSignal): Promise<void>;
   /** The store as it would be with the services of the revision. */

@@ -1,6 +1,7 @@
 import { isInScope, stackDenial } from '@skep/access';
 import type {
   RestoreStackRequest,
+  RestoreStackResponse,
   StackBackup,
   StackBackupsMethods,
   StackRevision,
@@ -11,10 +12,11 @@ import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { inspectHostPaths } from '../../../engines/projects/host-paths.ts';
+import type { OperationContext } from '../../../orchestration/operations/release-writer.ts';
+import { StackDraft } from '../../../orchestration/operations/stack-draft.ts';
 import { withServicesOf } from '../../../orchestration/revisions/stack-releases.ts';
 import { checkRestoredImages } from '../../../orchestration/revisions/successor-images.ts';
 import { servicesOfStack } from '../../../state/revision-content.ts';
-import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { savedPinsOf, undeclaredHostPathOf } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { joinParts, partsOf } from '../../../volumes/local-volumes/operations/operation-records.ts';
@@ -27,7 +29,9 @@ import {
   acceptedOrigin,
   checkRestore,
   checkStackName,
+  planOf,
   presentRevision,
+  refuseBusy,
   type StackDependencies,
 } from '../stacks/stack-handlers.ts';
 import { failuresSinceBackup } from './backup-handlers.ts';
@@ -105,7 +109,7 @@ export function stackBackupHandlers(
       return access.write(context, (now) => planStackVerification(now, backup, nodeFor, facts));
     }),
 
-    restoreStack: handle(async (request, context: ReviewedContext, view) => {
+    restoreStack: handle(async (request, context: ReviewedContext & OperationContext, view) => {
       const { stack, undo, validateOnly, beforeRelease, timeoutMs } = request;
       const source = request.source || stack;
       checkRestoreRequest(checked(view, stack), request);
@@ -128,8 +132,15 @@ export function stackBackupHandlers(
       };
       const facts = { ...factsOf(context), stack, release };
       const choice = { skipped: request.skipped, allowsIncomplete: request.allowIncomplete };
-      return access.write(context, (now) => {
-        mustBeAtRest(now, stack);
+      return access.write<RestoreStackResponse>(context, (now) => {
+        const draft = new StackDraft(now, stack, facts.nowMs);
+        const part = { partId: facts.id, awaited: '' };
+        if (context.operatesOn === stack) draft.update(part);
+        else {
+          refuseBusy(draft, 'restore');
+          const command = request.command === undefined ? {} : { command: request.command };
+          draft.start({ id: facts.id, kind: 'restore', user: release.user, phase: 'restoring', ...part, ...command });
+        }
         const restored = target ? withServicesOf(now, target) : now;
         const usable = pool.engines().map(({ node }) => node);
         const plan = backup
@@ -144,7 +155,9 @@ export function stackBackupHandlers(
           ...(backup && { backup }),
           ...(target && { revision: presentRevision(target) }),
         };
-        return validateOnly ? { kind: 'unchanged', result } : { ...plan, result: () => ({ ...result, operation }) };
+        if (validateOnly) return { kind: 'unchanged', result };
+        draft.others = [...draft.others, plan.change];
+        return planOf(draft, { ...result, operation });
       });
     }),
   };
@@ -178,12 +191,6 @@ function targetOf(view: StoreView, stack: string, backup: StackBackup | undefine
     `Stack "${stack}" no longer has the revision that ran on the replaced data. ` +
       'To keep the running one, add --data-only.',
   );
-}
-
-function mustBeAtRest(view: StoreView, stack: string): void {
-  if (revisionsOf(view, stack)[0]?.state !== 'applying') return;
-  const remedy = `Try again when "swarmctl stack history ${stack}" shows that it has ended.`;
-  throw new RpcError('failed-precondition', `A deploy or rollback is changing stack "${stack}". ${remedy}`);
 }
 
 function refuseDoubtfulDefault(view: StoreView, stack: string, backup: StackBackup): void {

@@ -11,8 +11,8 @@ import { isOnNodeDisk, stackOfSpec } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { StackDraft } from '../../../orchestration/operations/stack-draft.ts';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
-import { revisionsOf } from '../../../state/stack-revisions.ts';
 import {
   backupPartsOf,
   savedPinsOf,
@@ -37,7 +37,8 @@ export function planStackBackup(
     (pin) => !files.some(({ nodeId, path }) => nodeId === pin.nodeId && path === undeclaredHostPathOf(view, pin.id)),
   );
   const warnings = backupWarnings(view, stack, saved);
-  const beforeRelease = deployToken === '' ? 0 : deployNumberOf(view, stack, deployToken);
+  const release = deployToken === '' ? undefined : draftOfDeploy(new StackDraft(view, stack, nowMs), deployToken);
+  const beforeRelease = release?.running.revision ?? 0;
   if (beforeRelease !== 0) {
     const busy = saved.find(({ operation }) => operation !== undefined)?.operation;
     if (busy) return { kind: 'unchanged', result: { busyWith: joinParts(partsOf(view, busy)), warnings: [] } };
@@ -50,11 +51,17 @@ export function planStackBackup(
       [`Stack "${stack}" has no pinned volume with data.`, ...warnings, remedy].join(' '),
     );
   }
-  const parts = backupPartsOf(view, saved);
+  // A pause would miss what a service saves only when it stops, and the site is closed anyway.
+  const isClosed = release?.running.onFailure === 'restore';
+  const parts = backupPartsOf(view, saved).map((part) =>
+    isClosed && part.method === 'pause' ? { ...part, method: 'stop' as const } : part,
+  );
   checkBackup(view, principal, parts);
   const pins = withBackup(parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
   const operation = joinParts(pins.flatMap((pin) => pin.operation ?? []));
-  return { kind: 'change', change: writePins(pins), result: () => ({ operation, warnings }) };
+  release?.update({ partId: id, awaited: '' });
+  const change = joinChanges([writePins(pins), release?.toChange() ?? []].flat());
+  return { kind: 'change', change, result: () => ({ operation, warnings }) };
 }
 
 /** The warnings of a backup that waits for its turn. Throws RpcError if it could not start then. */
@@ -78,10 +85,9 @@ function byHandWarning(name: string): string {
   );
 }
 
-function deployNumberOf(view: StoreView, stack: string, token: string): number {
-  const [newest] = revisionsOf(view, stack);
-  if (newest?.state === 'applying' && newest.watch?.token === token) return newest.number;
-  throw new RpcError('aborted', `The deploy has lost its lease. See "swarmctl stack history ${stack}".`);
+function draftOfDeploy(draft: StackDraft, token: string): StackDraft {
+  if (draft.release?.state === 'applying' && draft.release.watch?.token === token) return draft;
+  throw new RpcError('aborted', `The deploy has ended. See "swarmctl stack history ${draft.stack}".`);
 }
 
 /** Warns of each volume that the stack writes to and that its backup lacks. */

@@ -1,4 +1,4 @@
-import { deployStack, planStack, removeStacks } from '@skep/deploy';
+import { type deployStack, planStack, removeStacks } from '@skep/deploy';
 import { type Control, READ } from '@skep/deploy/control';
 import { emptyNetworkSpec, emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aTask } from '@skep/objects/testing';
@@ -6,7 +6,8 @@ import { describe, expect, it } from 'vitest';
 import { resolveService } from '../../../state/references.ts';
 import { createControlHandlers } from '../control-handlers.ts';
 import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
-import { aRevision } from '../../../../testing/deploy-world.ts';
+import { submit } from '../../../../testing/deploy-world.ts';
+import { aLeader } from '../../../../testing/release-world.ts';
 
 const labels = { [STACK_LABEL]: 'shop' };
 
@@ -18,6 +19,7 @@ function cluster() {
   const counting = { ...dependencies, random: { ...dependencies.random, objectId } };
   const handlers = createControlHandlers(counting);
   const { Stacks } = operatorApiOf(counting);
+  aLeader(counting, { Control: handlers });
   const stacks = new Proxy({}, { get: (_, method) => (request) => Stacks[method](request, aCall()) });
   const control = Object.fromEntries(
     Object.entries(handlers).map(([name, handler]) => [
@@ -27,8 +29,8 @@ function cluster() {
   ) as unknown as Control;
   const deploy = async (request: Parameters<typeof deployStack>[1]) => {
     const steps: string[] = [];
-    await deployStack(control, request, {
-      revision: aRevision(stacks),
+    await submit(control, request, {
+      stacks,
       onStep: (step) => 'name' in step && steps.push(`${step.name} ${step.action}`),
     });
     return steps;

@@ -1,7 +1,7 @@
 import { readStackFile } from '@skep/compose';
-import { deployStack, findLostVariables } from '@skep/deploy';
+import { findLostVariables } from '@skep/deploy';
 import { describe, expect, it } from 'vitest';
-import { aRevision } from '../../../../testing/deploy-world.ts';
+import { submit } from '../../../../testing/deploy-world.ts';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 
 /** Each step takes the service "web", variables and files. The option holds for the first deploy. */
@@ -19,10 +19,10 @@ function cluster({ recordsNames = true } = {}) {
   };
   const deploy = async (...checkout) => {
     const { networks, services, config, variables } = read(...checkout);
-    await deployStack(
+    await submit(
       control,
       { stack: 'shop', desired: { networks, services, volumes: [], files: [] } },
-      { revision: { ...aRevision(stacks), file: config, ...(recordsNames && { variables }) }, onStep() {} },
+      { stacks, file: config, ...(recordsNames && { variables }) },
     );
     recordsNames = true;
     await world.pass(15);

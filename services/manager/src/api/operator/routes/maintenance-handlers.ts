@@ -8,9 +8,11 @@ import type {
   UnconfirmedProxy,
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, routesOf, validateMaintenance } from '@skep/objects';
+import { runningOperationOf } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { removalOf, type StoreView, writeOf } from '@skep/store';
 import type { ProxyIndexes } from '../../../orchestration/dispatcher/proxy-tracker.ts';
+import { describeBusy } from '../../../orchestration/operations/stack-draft.ts';
 import { servicesOfStack } from '../../../state/revision-content.ts';
 import { refuseProblems } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -61,7 +63,8 @@ function planMaintenance(
   if (before === undefined && (stack === '' || servicesOfStack(view, stack).length === 0)) {
     throw new RpcError('not-found', `Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`);
   }
-  if (maintenance !== undefined) refuseUnservable(view, stack, maintenance);
+  if (maintenance === undefined) refuseReopening(view, stack);
+  else refuseUnservable(view, stack, maintenance);
   const warnings = maintenance === undefined ? [] : warningsOf(view, stack);
   if (deepEqual(before?.maintenance, maintenance)) {
     return { kind: 'unchanged', result: { versionIndex: view.versionIndex, warnings } };
@@ -69,6 +72,13 @@ function planMaintenance(
   const stored = { id: stack, meta: before?.meta ?? EMPTY_META };
   const change = maintenance ? writeOf('maintenance', { ...stored, maintenance }) : removalOf('maintenance', stored);
   return { kind: 'change', change, result: ({ versionIndex }) => ({ versionIndex, warnings }) };
+}
+
+function refuseReopening(view: StoreView, stack: string): void {
+  const running = runningOperationOf(view, stack);
+  if (running?.onFailure !== 'restore' || servicesOfStack(view, stack).length === 0) return;
+  const reason = 'If it fails, it restores its backup, and what visitors write until then would be lost.';
+  throw new RpcError('failed-precondition', `Cannot end the maintenance. ${describeBusy(stack, running, reason)}`);
 }
 
 function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenance): void {

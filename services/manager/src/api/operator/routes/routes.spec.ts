@@ -1,9 +1,9 @@
 import { formatRoute, parseRoute } from '@skep/compose/values';
-import { deployStack } from '@skep/deploy';
 import { emptyPlacement, emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
 import { aNode, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aRevision } from '../../../../testing/deploy-world.ts';
+import { submit } from '../../../../testing/deploy-world.ts';
+import { aLeader } from '../../../../testing/release-world.ts';
 import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { FakeAcme } from '../../../../testing/fake-acme.ts';
 import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
@@ -35,6 +35,7 @@ function cluster() {
     dashboardPort: 2378,
     random: { ...dependencies.random, objectId },
   });
+  aLeader(dependencies, api);
   const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
   const clientOf = (handlers) =>
     Object.fromEntries(Object.entries(handlers).map(([method, run]) => [method, (request) => run(request, as())]));
@@ -68,7 +69,7 @@ function cluster() {
       const files = users === undefined ? [] : [{ kind: 'secret', spec: { annotations, data: base64(users) } }];
       const services = [{ spec: specOf('shop_web', fields), modePlace: '' }];
       const request = { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } };
-      return deployStack(control, request, { onStep: () => undefined, revision: aRevision(clientOf(api.Stacks)) });
+      return submit(control, request, { stacks: clientOf(api.Stacks) });
     },
   };
 }

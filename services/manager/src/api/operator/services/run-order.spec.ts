@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { UNRECORDED } from '../../../../testing/deploy-world.ts';
+import { unrecorded } from '../../../../testing/deploy-world.ts';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeProblems } from '../../../monitoring/problems/problems.ts';
 import { createDecisions } from '../../../orchestration/controllers.ts';
@@ -125,7 +125,8 @@ describe('a migration that only its dependent has shown to be one', () => {
     const world = new StackWorld(2);
     world.outcome = 'running';
     // Without a revision, because a release would wait for the one before it.
-    for (const name of ['old', ...names]) await world.release(fileWith(name), { revision: { stacks: UNRECORDED } });
+    for (const name of ['old', ...names])
+      await world.release(fileWith(name), { revision: { stacks: unrecorded(world.control) } });
     return world;
   }
 

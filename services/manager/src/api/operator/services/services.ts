@@ -18,7 +18,7 @@ import {
   NO_BACKUP_REPOSITORY,
   withSortedCredentials,
   withKeptSavedMounts,
-  stackOfSpec,
+  STACK_LABEL,
 } from '@skep/objects';
 import {
   downtimeWarning,
@@ -27,6 +27,7 @@ import {
   isSameVersion,
   judgeChanges,
   judgeService,
+  runningOperationOf,
   withAdvice,
   withDueRestart,
   withImageRecord,
@@ -40,7 +41,8 @@ import {
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { type Change, labelFilterOf, type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
-import { isLeasedByUpgrade } from '../../../state/stack-upgrades.ts';
+import type { OperationContext } from '../../../orchestration/operations/release-writer.ts';
+import { describeBusy } from '../../../orchestration/operations/stack-draft.ts';
 import { filesPresent } from '../files/container-files.ts';
 import { steadyTimeMs, timeoutSinceStepMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -121,10 +123,10 @@ export function serviceHandlers(
       return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
     },
 
-    updateService: (request, context: ReviewedContext) =>
+    updateService: (request, context: ReviewedContext & OperationContext) =>
       access.write(context, (view) => {
         refuseNewerStore(view, request.checkIndex);
-        if (context.caller.kind !== 'internal') refuseDuringUpgrade(view, request.spec);
+        refuseDuringOperation(view, request.serviceId, context);
         return planUpdate(view, { ...request, principal: context.review?.principal() }, clock.wallTimeMs());
       }),
 
@@ -145,12 +147,18 @@ export function serviceHandlers(
   };
 }
 
-/** Refuses a change during an upgrade: it would end the release without a verdict, or be lost in its restore. */
-function refuseDuringUpgrade(view: StoreView, spec: ServiceSpec): void {
-  const stack = stackOfSpec(spec);
-  if (stack === undefined || !isLeasedByUpgrade(view, stack)) return;
-  const remedy = 'Try again when "swarmctl status" no longer lists that.';
-  throw new RpcError('failed-precondition', `An upgrade of stack "${stack}" is in progress. ${remedy}`);
+/**
+ * A hotfix may supersede a release. It is refused if it would be lost in a restore, end an upgrade without a verdict, or
+ * be taken for a deploy's own write.
+ */
+function refuseDuringOperation(view: StoreView, serviceId: string, { caller, operatesOn }: OperationContext): void {
+  const stack = view.get('service', serviceId)?.spec.annotations.labels[STACK_LABEL];
+  const running = stack === undefined ? undefined : runningOperationOf(view, stack);
+  if (stack === undefined || running === undefined || operatesOn === stack || caller.kind === 'internal') return;
+  if (running.kind === 'upgrade' || running.onFailure === 'restore')
+    throw new RpcError('failed-precondition', describeBusy(stack, running));
+  if (running.phase === 'releasing' && running.submission !== undefined)
+    throw new RpcError('aborted', `A deploy is writing the services of stack "${stack}". Try again.`);
 }
 
 export function planCreate(

@@ -1,42 +1,57 @@
-import { isInScope, type Principal, stackDenial } from '@skep/access';
-import { compareText, mustExist } from '@skep/base';
+import { isInScope, stackDenial } from '@skep/access';
+import { compareText, nameSome } from '@skep/base';
 import type {
   ImageChange,
   ListImageUpdatesResponse,
+  Operation,
+  RevisionOrigin,
   Upgrade,
   UpgradeStackRequest,
+  UpgradeStackResponse,
   UpgradesMethods,
+  WayBack,
 } from '@skep/contracts';
-import { deepEqual, NO_BACKUP_REPOSITORY, routesOf } from '@skep/objects';
+import { declaredWayBackOf, deepEqual, normaliseOrigin, upgradePolicyOf } from '@skep/objects';
+import { historyOf, latestUpgradeOf } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { type Follower, followersOf, toImageUpdates } from '../../../engines/images/followed-tags.ts';
 import { checkTags, namesByCredentials, type TagCheckDependencies } from '../../../engines/images/tag-checker.ts';
-import { RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
+import { upgradedServiceOf } from '../../../orchestration/operations/release-writer.ts';
+import type { StackDraft } from '../../../orchestration/operations/stack-draft.ts';
 import { ROLLBACK_TIMEOUT_MS } from '../../../orchestration/revisions/rollbacks.ts';
 import {
   chooseUpgrades,
   findCandidates,
-  isChanging,
   upgradedSpecOf,
   whyUnfit,
 } from '../../../orchestration/upgrades/upgrade-choice.ts';
 import { SCHEDULE_USER } from '../../../orchestration/upgrades/upgrade-schedules.ts';
 import { stayingServices } from '../../../state/revision-content.ts';
-import { runningUpgradeOf, writeUpgrades } from '../../../state/stack-upgrades.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { savedPinsOf } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { isRestorable } from '../backups/restore-target.ts';
-import { previewStackBackup } from '../backups/stack-backup-plan.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
-import { acceptedOrigin, checkStackName, type StackDependencies } from '../stacks/stack-handlers.ts';
+import { planSafeguards } from '../stacks/safeguards.ts';
+import {
+  acceptedOrigin,
+  checkStackName,
+  draftOf,
+  planOf,
+  presentOperation,
+  refuseBusy,
+  type StackDependencies,
+} from '../stacks/stack-handlers.ts';
+
+const NAMED_MAX = 5;
 
 type Dependencies = ControlDependencies & StackDependencies & TagCheckDependencies;
 
 export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies): RpcHandlers<UpgradesMethods> {
-  const { store, clock, random, guard, resolveImage, planChanges } = dependencies;
+  const { store, random, guard, resolveImage, planChanges } = dependencies;
   const followersFor = (view: StoreView, stack: string, context: CallContext): readonly Follower[] => {
     const principal = guard.principalOf(context);
     if (stack !== '') deny(stackDenial(principal, stack));
@@ -48,18 +63,15 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
     const updates = toImageUpdates(view, followers).toSorted((a, b) => compareText(a.service, b.service));
     return { updates, currentCount: followers.length - updates.length };
   };
-  const historyOf = (view: StoreView, stack: string): RevisionHistory =>
-    new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.timeline?.());
-  const refuseBusy = (view: StoreView, stack: string): void => {
-    if (runningUpgradeOf(view, stack) === undefined && !isChanging(historyOf(view, stack))) return;
-    const remedy = 'Try again when "swarmctl status" no longer lists that.';
-    throw new RpcError('aborted', `An upgrade, release or restore of stack "${stack}" is in progress. ${remedy}`);
-  };
-  const refuseUnfit = async (view: StoreView, stack: string): Promise<void> => {
-    const hasErrors = (await dependencies.routeChecks?.()?.haveErrors(stayingServices(view, stack))) === true;
-    refuseBusy(view, stack);
-    const unfit = whyUnfit(historyOf(view, stack), hasErrors);
+  const haveErrors = async (view: StoreView, stack: string): Promise<boolean> =>
+    (await dependencies.routeChecks?.()?.haveErrors(stayingServices(view, stack))) === true;
+  /** Throws RpcError unless the stack can be upgraded now. */
+  const fitDraftOf = (view: StoreView, stack: string, hasErrors: boolean): StackDraft => {
+    const draft = draftOf(dependencies, view, stack);
+    refuseBusy(draft, 'upgrade');
+    const unfit = whyUnfit(draft, hasErrors);
     if (unfit !== undefined) throw refused(unfit);
+    return draft;
   };
   const withPlatforms = async (changes: readonly ImageChange[], context: CallContext): Promise<ImageChange[]> => {
     const groups = [...Map.groupBy(changes, ({ after }) => after)].map(async ([image, own]) => {
@@ -89,7 +101,7 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       checkRequest(request);
       const isScheduled = context.caller.kind === 'internal';
       const before = await access.read(context);
-      refuseBusy(before, stack);
+      refuseBusy(draftOf(dependencies, before, stack), 'upgrade');
       await checkTags(dependencies, findCandidates(before, request, isScheduled).candidates, context.signal);
       const { view } = store;
       const choice = chooseUpgrades(view, request, isScheduled);
@@ -99,35 +111,60 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       refuseUnplanned(request, choice.changes);
       if (choice.changes.length === 0) {
         // After a failed release, the specs have images that the tasks may not run.
-        if (!isScheduled && historyOf(view, stack).newest?.state === 'failed') await refuseUnfit(view, stack);
+        if (!isScheduled && revisionsOf(view, stack)[0]?.state === 'failed')
+          fitDraftOf(view, stack, await haveErrors(view, stack));
         return { warnings: choice.warnings };
       }
-      const { warnings, ...safeguards } = planSafeguards(view, request, guard.principalOf(context));
+      const wanted = { takesBackup: !request.withoutBackup, onFailure: wayBackOf(view, request, isScheduled) };
+      const { warnings, ...safeguards } = planSafeguards(view, stack, wanted, guard.principalOf(context));
       const changes = await withPlatforms(choice.changes, context);
-      await refuseUnfit(view, stack);
+      const hasErrors = await haveErrors(view, stack);
       // The leader writes with all rights, so the caller's are checked here.
-      const specs = changes.map((one) =>
-        upgradedSpecOf(mustExist(view.byName('service', one.service), 'a service'), one),
-      );
+      const checked = fitDraftOf(view, stack, hasErrors);
+      const specs = changes.map((one) => upgradedSpecOf(upgradedServiceOf(checked, one), one));
       await planChanges({ changes: specs.map((spec) => ({ kind: 'service', spec })), validateOnly: true }, context);
-      const upgrade: Upgrade = {
-        ...{ id: random.objectId(), isScheduled, changes, timeoutMs, ...safeguards },
-        user: isScheduled ? SCHEDULE_USER : callerNameOf(view, context.caller),
-        origin: acceptedOrigin(context, request.origin),
-        ...{ phase: 'fetching', startedAtMs: clock.wallTimeMs(), ownsMaintenance: false, summary: '', error: '' },
+      const id = random.objectId();
+      const user = isScheduled ? SCHEDULE_USER : callerNameOf(view, context.caller);
+      const start = (draft: StackDraft): UpgradeStackResponse => {
+        const { origin: { commit } = {}, variables } = draft.newest ?? {};
+        const tags = [...new Set(changes.map(({ after }) => after.replace(/@.*/, '')))];
+        const message = request.origin?.message ?? `upgrade of ${nameSome(tags, NAMED_MAX)}`;
+        const origin = normaliseOrigin({ ...acceptedOrigin(context, request.origin), message, commit });
+        draft.add(
+          { cause: 'deploy', user, watch: { token: id, leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs } },
+          origin,
+        );
+        draft.recordVariables(variables);
+        draft.startRelease({ id, kind: 'upgrade', user, phase: 'preparing', changes, isScheduled, ...safeguards });
+        draft.update({ isAwaited: true, awaited: 'a node to pull the images', command: request.command });
+        return { upgrade: toUpgrade(draft.running, origin), warnings: [...choice.warnings, ...warnings] };
       };
-      const result = { upgrade, warnings: [...choice.warnings, ...warnings] };
-      if (validateOnly) return result;
+      if (validateOnly) return start(checked);
       return access.write(context, (now) => {
-        refuseBusy(now, stack);
-        return { kind: 'change', change: writeUpgrades(now, stack, { latest: upgrade }), result: () => result };
+        const draft = fitDraftOf(now, stack, hasErrors);
+        return planOf(draft, start(draft));
       });
     },
 
     getUpgrade: async ({ stack }, context) => {
-      const upgrade = (await access.read(context)).get('upgrade', stack)?.latest;
-      return upgrade === undefined ? {} : { upgrade };
+      const view = await access.read(context);
+      const latest = latestUpgradeOf(view, stack);
+      return latest ? { upgrade: toUpgrade(latest, view.get('revision', `${stack}/${latest.revision}`)?.origin) } : {};
     },
+  };
+}
+
+function toUpgrade(operation: Operation, origin: RevisionOrigin | undefined): Upgrade {
+  const { phase, onFailure, partId, isScheduled = false, takesBackup = false, ownsMaintenance = false } = operation;
+  return {
+    ...presentOperation(operation),
+    phase: phase === 'preparing' ? 'fetching' : phase,
+    restoresOnFailure: onFailure === 'restore',
+    isScheduled,
+    takesBackup,
+    ownsMaintenance,
+    ...(origin && { origin }),
+    ...(partId && { operationId: partId }),
   };
 }
 
@@ -145,37 +182,23 @@ function refuseUnplanned({ stack, plannedImages }: UpgradeStackRequest, changes:
   throw new RpcError('aborted', `The images of stack "${stack}" have changed since that plan. Look at the new one.`);
 }
 
-/** Whether the upgrade takes a backup, and restores it on failure. Throws RpcError if the request cannot be met. */
-function planSafeguards(
-  view: StoreView,
-  { stack, withoutBackup, restoreOnFailure }: UpgradeStackRequest,
-  principal: Principal,
-): Pick<Upgrade, 'takesBackup' | 'restoresOnFailure'> & { readonly warnings: readonly string[] } {
-  if (withoutBackup) return { takesBackup: false, restoresOnFailure: false, warnings: [] };
+/** Flags and x-upgrade override x-release. Nobody watches a scheduled upgrade, so it restores if that loses no write. */
+function wayBackOf(view: StoreView, request: UpgradeStackRequest, isScheduled: boolean): WayBack | undefined {
+  const { stack, restoreOnFailure, withoutBackup } = request;
+  if (restoreOnFailure) return 'restore';
+  // Services that a deploy has not pruned may disagree, so the one that was changed last counts.
+  const services = stayingServices(view, stack).toSorted((a, b) => historyOf(b).sinceAtMs - historyOf(a).sinceAtMs);
+  const specs = services.map(({ spec }) => spec);
+  const declared = declaredWayBackOf(specs);
+  const ofSchedule = isScheduled ? specs.map(upgradePolicyOf).find(Boolean)?.restoresOnFailure : undefined;
+  if (withoutBackup || ofSchedule === false) return declared === 'restore' ? undefined : declared;
+  if (ofSchedule === true) return 'restore';
   const pins = savedPinsOf(view, stack);
-  const takesBackup = pins.length > 0;
-  if (takesBackup && view.cluster()?.backups === undefined) {
-    const remedy = 'To upgrade without a way back to its data, add --no-backup.';
-    throw refused(`Stack "${stack}" has data, and cannot be backed up. ${NO_BACKUP_REPOSITORY} ${remedy}`);
-  }
-  const warnings = previewStackBackup(view, stack, principal);
-  if (!restoreOnFailure || !takesBackup) return { takesBackup, restoresOnFailure: false, warnings };
-  const fixed = pins.find(({ id }) => !isRestorable(view, id));
-  if (fixed !== undefined) {
-    throw refused(
-      `The volume "${fixed.id}" has driver options, so a failure could not restore it. ` +
-        'Upgrade without a restore on failure, or give the volume "x-backup: false".',
-    );
-  }
-  const services = stayingServices(view, stack);
-  const hasRoutes = services.some(({ spec }) => routesOf(spec).length > 0);
-  const loss = 'so a restore loses what their clients write during the upgrade';
-  const openings = services.some(({ endpoint }) => endpoint.ports.length > 0)
-    ? [`The published ports of ${stack} stay open, ${loss}.`]
-    : hasRoutes
-      ? []
-      : [`Stack ${stack} has no routes to close. Its services stay reachable, ${loss}.`];
-  return { takesBackup, restoresOnFailure: true, warnings: [...warnings, ...openings] };
+  const canRestore =
+    services.every(({ endpoint }) => endpoint.ports.length === 0) &&
+    pins.length > 0 &&
+    pins.every(({ id }) => isRestorable(view, id));
+  return declared ?? (isScheduled && canRestore ? 'restore' : undefined);
 }
 
 function refused(message: string): RpcError {

@@ -42,15 +42,18 @@ interface Obstacle {
   readonly failure?: OperationFailure;
 }
 
+type HowOf = (part: OperationRun) => Interrupt | undefined;
+
+/** Waits until the users may be interrupted, and then stores that with the replicas concerned. */
+export function takeStopTurn(group: OperationGroup, howOf: HowOf = () => 'stop'): Promise<void> {
+  return awaitStopTurn(group, howOf, () => group.save((part) => toStop(part, howOf(part))));
+}
+
 /**
- * Waits until the users may be interrupted, and then stores that with the replicas concerned. A restore is urgent,
- * and waits only for work that would be cut. A pause ends no task, and so does not wait for replicas that are down.
- * The users of a part for which `howOf` gives nothing keep running.
+ * A restore is urgent, and waits only for work that would be cut. A pause ends no task, and so does not wait for
+ * replicas that are down. The users of a part for which `howOf` gives nothing keep running.
  */
-export async function takeStopTurn(
-  group: OperationGroup,
-  howOf: (part: OperationRun) => Interrupt | undefined = () => 'stop',
-): Promise<void> {
+export async function awaitStopTurn(group: OperationGroup, howOf: HowOf, take?: () => Promise<void>): Promise<void> {
   const { lead: run } = group;
   const { store, clock } = run.context;
   const decisions = DECISIONS.get(store) ?? new Permits(1);
@@ -67,7 +70,7 @@ export async function takeStopTurn(
     const obstacle = group.parts.flatMap((part) => findObstacles(part, howOf(part))).find((one) => !isOver(one));
     run.reportWait(obstacle?.awaited);
     if (obstacle !== undefined) return false;
-    await group.save((part) => toStop(part, howOf(part)));
+    await take?.();
     return true;
   };
   try {
