@@ -2,24 +2,22 @@
 import type { Service, Task } from '@skep/contracts';
 import { hostnameIn, isMigration } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { isOnDownNode } from '../task-condition.ts';
+import { compareNewestFirst, isOnDownNode } from '../task-condition.ts';
 import { isOneShot } from './completion.ts';
 
 export function isAwaitedToComplete(view: StoreView, service: Service): boolean {
   return isOneShot(service) && isMigration(service, view.list('service'));
 }
 
-/**
- * A migration's running task. `starting` counts, since a task whose image has a health check may stay in that state.
- */
 export function runningMigrationOf(view: StoreView, service: Service): Task | undefined {
-  if (!isAwaitedToComplete(view, service)) return undefined;
-  return view
-    .tasksOfService(service.id)
-    .find(
-      ({ desiredState, status: { state } }) =>
-        desiredState === 'running' && (state === 'starting' || state === 'running'),
-    );
+  return isAwaitedToComplete(view, service) ? runningTaskOf(view, service) : undefined;
+}
+
+/** The newest task at work. `starting` counts, since a task whose image has a health check may stay in that state. */
+export function runningTaskOf(view: StoreView, { id }: Service): Task | undefined {
+  const isAtWork = ({ desiredState, status: { state } }: Task): boolean =>
+    desiredState === 'running' && (state === 'starting' || state === 'running');
+  return view.tasksOfService(id).filter(isAtWork).sort(compareNewestFirst)[0];
 }
 
 /** The warning for a change that replaces the service's tasks. Undefined unless it is a running migration. */

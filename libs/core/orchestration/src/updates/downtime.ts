@@ -1,7 +1,15 @@
 import type { Mount, Route, Service, Task } from '@skep/contracts';
-import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
+import {
+  hasHostPorts,
+  isLocalVolume,
+  resolveReplicas,
+  resolveUpdateConfig,
+  routesOf,
+  runsOnce,
+  sameTaskSpec,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { stoppedMigrationWarning } from '../dependencies/migrations.ts';
+import { runningTaskOf, stoppedMigrationWarning } from '../dependencies/migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
 import { isUp, ServiceContext } from '../task-condition.ts';
@@ -9,7 +17,7 @@ import { isUp, ServiceContext } from '../task-condition.ts';
 const ROOM_REMEDY = 'To avoid that, make room for a second task on some node, and use the order start-first.';
 
 /**
- * Warns if writing `after` stops a running migration, or all tasks behind its routes at once although the user can
+ * Warns if writing `after` stops work that runs once, or all tasks behind its routes at once although the user can
  * avoid that. `view` is from before the write.
  */
 export function downtimeWarning(view: StoreView, after: Service): string | undefined {
@@ -17,6 +25,10 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   if (before === undefined || before.specVersion === after.specVersion) return undefined;
   const ofMigration = stoppedMigrationWarning(view, before);
   if (ofMigration !== undefined) return ofMigration;
+  const run = before.spec.schedule === undefined ? runningTaskOf(view, before) : undefined;
+  if (run && runsOnce(after, view.list('service')) && !sameTaskSpec(run.spec, after.spec.task)) {
+    return 'Its run is in progress, and is stopped. Check for work that is half done.';
+  }
   const hosts = new Set(servedRoutesOf(after).map(({ host }) => host));
   const places = new Set(servedRoutesOf(before).flatMap(({ host, path }) => (hosts.has(host) ? host + path : [])));
   if (places.size === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;

@@ -1,10 +1,19 @@
-import type { FailedPaths, Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
+import type {
+  FailedPaths,
+  Release,
+  ReleasedService,
+  Service,
+  ServiceState,
+  Verdict,
+  WatchedChange,
+} from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Timeline } from '../time-repair/timeline.ts';
 import { historyOf } from '../updates/service-versions.ts';
 import { keepsData } from './backends.ts';
 import { judgeChanges } from './judge-service.ts';
+import { classifyWork, describeUnfinished, hasOutlasted } from './unawaited-work.ts';
 
 export interface ReleaseVerdict {
   readonly verdict: Verdict;
@@ -48,8 +57,20 @@ export function judgeRelease(
 ): ReleaseVerdict {
   const interference = findInterference(view, services, present);
   if (interference !== undefined) return { verdict: 'superseded', error: interference };
-  const changes = services.filter(({ unlisted }) => unlisted !== true);
-  const { states } = judgeChanges(view, { changes, sinceAtMs: appliedAtMs, timeoutMs }, nowMs, timeline);
+  const overdue: Service[] = [];
+  const changes = services.flatMap((change): WatchedChange | [] => {
+    const service = view.get('service', change.serviceId);
+    if (service === undefined || change.unlisted === true) return [];
+    const work = classifyWork(view, service, timeline);
+    if (work === 'own' && hasOutlasted(view, service, timeline, timeoutMs)) overdue.push(service);
+    if (work === 'earlier') return [];
+    // With an iteration, a one-shot service must complete, as a job always must.
+    return work === 'own' && !isJob(service.spec.mode) ? { ...change, iteration: 0 } : change;
+  });
+  const isOverdue = ({ serviceId, verdict, failure }: ServiceState): boolean =>
+    (verdict === 'progressing' || failure === 'timeout') && overdue.some(({ id }) => id === serviceId);
+  const request = { changes, sinceAtMs: appliedAtMs, timeoutMs };
+  const states = judgeChanges(view, request, nowMs, timeline).states.filter((state) => !isOverdue(state));
   const ended = states
     .filter(({ verdict }) => verdict === 'failed' || verdict === 'superseded')
     .sort((a, b) => Number(a.failure === 'blocked') - Number(b.failure === 'blocked'))
@@ -58,7 +79,10 @@ export function judgeRelease(
   if (first === undefined) {
     const open = states.filter(({ verdict }) => verdict !== 'succeeded');
     const isSettled = open.every(({ wait }) => wait?.cause === 'monitoring');
-    return { verdict: open.length === 0 ? 'succeeded' : 'progressing', error: '', isSettled };
+    if (open.length > 0) return { verdict: 'progressing', error: '', isSettled };
+    if (overdue.length === 0) return { verdict: 'succeeded', error: '', isSettled };
+    const error = overdue.map(describeUnfinished).join(' ');
+    return { verdict: 'failed', error, isSettled, staysDeployed: true, isUnfinished: true };
   }
   const isOverruled = ended.some(
     ({ state, service: { updateStatus } }) =>

@@ -15,6 +15,7 @@ import {
   resolveDependencies,
   resolveReplicatedJob,
   resolveUpdateConfig,
+  stackOfSpec,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { restoreEndedAtMs } from '../dependencies/restore-hold.ts';
@@ -277,7 +278,7 @@ function toFailed(
 }
 
 function ruleOnProgress(census: Census, change: WatchedChange, wait: ServiceWait | undefined): Ruling {
-  const { service, isPaused } = census.rules.context;
+  const { service, isPaused, runsOnce } = census.rules.context;
   const { name } = service.spec.annotations;
   const { image } = service.spec.task.container;
   const { completedCount, desiredCount } = census.counts;
@@ -290,6 +291,10 @@ function ruleOnProgress(census: Census, change: WatchedChange, wait: ServiceWait
     return { verdict: 'succeeded', message: `canary tasks are running. ${next}` };
   }
   if (completedCount > 0 && completedCount === desiredCount) return { verdict: 'succeeded', message: 'completed' };
+  // A deploy shows this while its release waits, so the user learns of the key before the timeout.
+  if (runsOnce && desiredCount > 0 && stackOfSpec(service.spec) !== undefined) {
+    return { verdict: 'succeeded', message: 'it runs once, and has not ended yet (to change that: x-run-once)' };
+  }
   return {
     verdict: 'succeeded',
     message: `converged, ${describeCounts(census)}${isPaused ? '; its update is still paused' : ''}`,

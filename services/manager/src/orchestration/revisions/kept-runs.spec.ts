@@ -60,7 +60,7 @@ describe.each([
 });
 
 it('says that an automatic rollback cannot stop a job on a down node', async () => {
-  const batch = (image) => ({ image, restart: 'no', deploy: { mode: 'replicated-job' } });
+  const batch = (image) => ({ image, restart: 'on-failure', deploy: { mode: 'replicated-job' } });
   const world = new StackWorld();
   await world.release({ web: { image: 'web' }, batch: batch('once') });
   await world.release({ web: { image: 'web' }, batch: batch('batch:2') }, { rollbackOnFailure: true });
@@ -71,8 +71,8 @@ it('says that an automatic rollback cannot stop a job on a down node', async () 
   expect(history.revisions[1].error).toMatch(/^It failed. shop_batch may still be running on node \w+, which is down/);
 });
 
-it("names in a failed deploy's error the jobs that its rollback stops", async () => {
-  const job = (image) => ({ image, restart: 'no', deploy: { mode: 'replicated-job' } });
+it("names in a failed deploy's error the jobs with retries that its rollback stops", async () => {
+  const job = (image) => ({ image, restart: 'on-failure', deploy: { mode: 'replicated-job' } });
   const world = new StackWorld();
   const nextState = world.nextState.bind(world);
   world.outcome = 'running';
@@ -87,4 +87,103 @@ it("names in a failed deploy's error the jobs that its rollback stops", async ()
     { cause: 'rollback', state: 'succeeded' },
     { error: expect.stringMatching(/The run of shop_extra did not finish.* The run of shop_batch did not finish/) },
   ]);
+});
+
+describe.each([
+  ['a job', { restart: 'no', deploy: { mode: 'replicated-job' } }],
+  ['a one-shot service', { restart: 'no' }],
+  ['a service with x-run-once', { 'x-run-once': true }],
+])('%s that nothing awaits', (_, keys) => {
+  const file = (web, tag) => ({ web: { image: web }, ...(tag && { work: { image: `once:${tag}`, ...keys } }) });
+  const options = (seconds) => ({ rollbackOnFailure: true, revision: { timeoutMs: 60_000 }, seconds });
+  const statesOf = ({ revisions }) => revisions.map(({ cause, state }) => `${cause} ${state}`).reverse();
+  const isAtWork = ({ store }) =>
+    store.view.list('task').some((task) => task.serviceName === 'shop_work' && task.status.state === 'running');
+
+  /** The second release has been running the work for `seconds`. */
+  async function working(seconds, { web = 'web:2', formerTag = 1 } = {}) {
+    const world = new StackWorld();
+    await world.release(file('web:1', formerTag));
+    world.outcome = 'running';
+    await world.release(file(web, 2), options(seconds));
+    return world;
+  }
+
+  it.each([
+    ['complete', ['deploy succeeded']],
+    ['failed', ['deploy failed', 'rollback succeeded']],
+  ])('holds up its release, and decides it when it is %s', async (outcome, states) => {
+    const world = await working(40);
+    expect(world.revisions[0].state).toBe('converging');
+    world.outcome = outcome;
+    await world.pass(30);
+    expect(statesOf(world).slice(1)).toEqual(states);
+  });
+
+  it('is awaited again by the deploy that repeats it after a failure', async () => {
+    const world = new StackWorld();
+    world.outcome = 'failed';
+    await world.release(file('web:1', 1));
+    world.outcome = 'running';
+    await world.release(file('web:1', 1), options(30));
+    expect([statesOf(world), isAtWork(world)]).toEqual([['deploy failed', 'deploy converging'], true]);
+  });
+
+  it('keeps running after the timeout, which fails the release without a rollback', async () => {
+    const world = await working(90);
+    expect([statesOf(world), isAtWork(world)]).toEqual([['deploy succeeded', 'deploy failed'], true]);
+    expect(world.revisions[0].error).toContain('shop_work runs once, and has not ended within the timeout. It keeps');
+  });
+
+  it.each(['running', 'failed'])('does not count for a later release, during which it is %s', async (outcome) => {
+    const world = await working(90);
+    await world.release(file('web:3', 2), options(1));
+    world.outcome = outcome;
+    await world.pass(15);
+    expect(statesOf(world).at(-1)).toBe('deploy succeeded');
+  });
+
+  it('does not hold up the rollback of a later release', async () => {
+    const world = await working(90);
+    await world.release(file('bad', 2), options(90));
+    expect([statesOf(world).at(-1), isAtWork(world)]).toEqual(['rollback succeeded', true]);
+  });
+
+  it('is named by a deploy that replaces it', async () => {
+    const world = await working(90);
+    expect(await world.release(file('web:2', 3))).toEqual([expect.stringContaining('Its run is in progress')]);
+  });
+
+  it.each([1, 0])(
+    'is awaited by the rollback of a release that fails otherwise (former tag: %d)',
+    async (formerTag) => {
+      const world = await working(700, { web: 'bad', formerTag });
+      expect([statesOf(world).at(-1), isAtWork(world)]).toEqual(['rollback applying', true]);
+      expect(world.service('shop_web').spec.task.container.image).toBe('web:1');
+      world.outcome = 'complete';
+      await world.pass(30);
+      expect(statesOf(world).at(-1)).toBe('rollback succeeded');
+    },
+  );
+});
+
+describe('a worker with restart: "no"', () => {
+  const file = (tag, keys) => ({ worker: { image: `worker:${tag}`, restart: 'no', ...keys } });
+
+  it('is told of x-run-once, with which its deploy succeeds', async () => {
+    const world = new StackWorld();
+    await world.release(file(1), { seconds: 40 });
+    expect(world.revisions[0]).toMatchObject({ state: 'failed', error: expect.stringContaining('x-run-once: false') });
+    expect(await world.release(file(2, { 'x-run-once': false }))).toEqual([]);
+    expect(world.revisions[0].state).toBe('succeeded');
+  });
+
+  it('does not fail a rollback to a revision that succeeded with it', async () => {
+    const world = new StackWorld();
+    await world.release(file(1), { seconds: 40 });
+    await world.release(file(2, { 'x-run-once': false }));
+    await world.rollBack();
+    expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });
+    expect(world.started.at(-1).spec.container.image).toBe('worker:1');
+  });
 });

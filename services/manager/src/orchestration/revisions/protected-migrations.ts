@@ -1,31 +1,45 @@
-import type { Service, Task } from '@skep/contracts';
-import { formerVersions, isMigration } from '@skep/objects';
-import { hasCompleted, runningMigrationOf } from '@skep/orchestration';
-import type { StoreView } from '@skep/store';
-import { servicesOfStack } from '../../state/revision-content.ts';
+import type { Service } from '@skep/contracts';
+import { formerVersions, isMigration, runsOnce, sameTaskSpec } from '@skep/objects';
+import { hasCompleted, runningMigrationOf, runningTaskOf } from '@skep/orchestration';
+import { byName, nameOf, servicesOfStack } from '../../state/revision-content.ts';
+import { computeRestoreSteps, firstStartOf } from './restore-steps.ts';
 import type { RevisionHistory } from './revision-history.ts';
 
-/** A migration that has run for longer may hang, and must not block its own correction. */
-const MIGRATION_PROTECTED_MS = 10 * 60_000;
+/** A first start that has taken longer may never become healthy, and must not block its own rollback. */
+const FIRST_START_PROTECTED_MS = 10 * 60_000;
 
 /**
  * The services that must not be interrupted yet. A deploy waits for running migrations. An automatic rollback also
- * waits while a new service fills its volume.
+ * waits for any other work that runs once, and while a new service fills its volume.
  */
-export function protectedMigrations({ view, stack, timeline, newest }: RevisionHistory): readonly Service[] {
-  const nowMs = timeline.nowMs();
+export function protectedMigrations(history: RevisionHistory): readonly Service[] {
+  const { view, stack, newest } = history;
   const isUndoing = newest?.state === 'applying' && newest.cause === 'rollback' && newest.user === '';
-  return servicesOfStack(view, stack).filter((service) => {
-    const isNew = isUndoing && formerVersions(service).length === 0;
-    const task = runningMigrationOf(view, service) ?? (isNew ? firstStartOf(view, service) : undefined);
-    const status = task && timeline.convert(task).status;
-    return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
-  });
+  return servicesOfStack(view, stack).filter(
+    (service) =>
+      runningMigrationOf(view, service) !== undefined ||
+      (isUndoing && (isFillingVolume(history, service) || wouldStopRun(history, service))),
+  );
 }
 
-/** The task that may be initialising a new volume. */
-export function firstStartOf(view: StoreView, { id }: Service): Task | undefined {
-  return view.tasksOfService(id).find(({ status }) => status.state === 'starting' && status.firstStart);
+function isFillingVolume({ view, timeline }: RevisionHistory, service: Service): boolean {
+  const task = firstStartOf(view, service);
+  if (task === undefined || formerVersions(service).length > 0) return false;
+  const { appliedAtMs, timestampMs } = timeline.convert(task).status;
+  return timeline.nowMs() - (appliedAtMs ?? timestampMs) < FIRST_START_PROTECTED_MS;
+}
+
+/** Work that the rollback leaves alone must not hold it up, because that work may never end. */
+function wouldStopRun({ view, revisions }: RevisionHistory, service: Service): boolean {
+  const [rollback, failed] = revisions;
+  const target = revisions.find(({ number }) => number === rollback?.restoredNumber);
+  const task = runsOnce(service, view.list('service')) ? runningTaskOf(view, service) : undefined;
+  if (target === undefined || task === undefined) return false;
+  const { removed, restored } = computeRestoreSteps(view, target, failed);
+  const next = byName(restored).get(nameOf(service));
+  return (
+    removed.includes(service) || (next !== undefined && (next.skipRun || !sameTaskSpec(task.spec, next.spec.task)))
+  );
 }
 
 /** Marks the unfinished migrations, so they stay protected when an automatic rollback restores their dependents. */

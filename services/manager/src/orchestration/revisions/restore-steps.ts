@@ -32,7 +32,6 @@ import {
 } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { computePartialUndo } from './partial-undo.ts';
-import { firstStartOf } from './protected-migrations.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
@@ -125,6 +124,11 @@ function unfinishedRunsOf(view: StoreView, { removed, restored }: RestoreSteps):
 
 function isRunning(view: StoreView, { id }: Service): boolean {
   return view.tasksOfService(id).some(({ status }) => status.state === 'running');
+}
+
+/** The task that may be initialising a new volume. */
+export function firstStartOf(view: StoreView, { id }: Service): Task | undefined {
+  return view.tasksOfService(id).find(({ status }) => status.state === 'starting' && status.firstStart);
 }
 
 /** The node on which a run of the service is out of reach. */

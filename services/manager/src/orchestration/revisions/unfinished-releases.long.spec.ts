@@ -116,12 +116,11 @@ describe('a running migration', () => {
     return shop;
   }
 
-  it('holds up the next deploy for ten minutes, which then says that it stops it', async () => {
+  it('holds up the next deploy however long it takes', async () => {
     const shop = await migrating();
-    expect((await shop.release(file(3), 600)).problems).toEqual([expect.stringContaining('shop_mig is running')]);
+    await shop.pass(700);
+    expect((await shop.release(file(3))).problems).toEqual([expect.stringContaining('shop_mig is running')]);
     expect(shop.running).toContain('once:2');
-    expect((await shop.release(file(3))).warnings).toContainEqual(stopped);
-    expect(shop.running).toContain('once:3');
   });
 
   it('keeps its database while an automatic rollback restores the other services', async () => {
@@ -173,11 +172,10 @@ describe('a running migration', () => {
   it.each([
     ['complete', false],
     ['failed', true],
-    ['running', true],
   ])('that the failed deploy has added is awaited by the rollback, and ends as %s', async (outcome, isNamed) => {
     const shop = await rollingBackNew();
     shop.outcome = outcome;
-    await shop.pass(outcome === 'running' ? 600 : 30);
+    await shop.pass(30);
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'web:1']);
     expect(isNamedIn(shop)).toBe(isNamed);
   });
@@ -190,9 +188,9 @@ describe('a running migration', () => {
     const runs = () => shop.started.filter(({ serviceName }) => serviceName === 'shop_schema');
     const node = shop.store.view.get('node', runs()[0].nodeId);
     shop.set('node', node, change(node, shop.fixture.clock.nowMs));
-    await shop.pass(how === 'lost' ? 120 : 900);
+    await shop.pass(120);
+    expect(shop.running.filter((image) => image === 'once:2')).toHaveLength(1);
     if (how === 'lost') expect(runs()).toHaveLength(1);
-    else expect(isNamedIn(shop)).toBe(true);
   });
 
   it('that the failed deploy has renamed holds up no other service, although it has a volume', async () => {
