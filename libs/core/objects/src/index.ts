@@ -169,6 +169,7 @@ export {
   isSwarmContainer,
   NEW_VOLUME_LABEL,
   NODE_ID_LABEL,
+  SERVICE_NAME_LABEL,
   TASK_ID_LABEL,
   taskName,
   SHORT_CONTAINER_ID_LENGTH,

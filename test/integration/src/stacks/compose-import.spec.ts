@@ -32,6 +32,7 @@ services:${DB_SERVICE.replace('pgdata:', './db:').replace(/ +restart_policy.*\n/
     environment: { KEY: "\${KEY}" }
     volumes: ["uploads:/uploads:ro"]
     restart: "no"
+    x-run-once: false
     stop_grace_period: 0s
     deploy: { update_config: { monitor: "\${MONITOR:-1s}" } }
 networks: { default: { attachable: true } }
@@ -167,6 +168,22 @@ describe('importing a Compose project', needsPrograms({ compose: COMPOSE, postgr
     expect(policy.stdout).toBe('always\n');
     const kept = await onServer('cat db/archive/*/* db/dump* db/notes.before-undo db/notes');
     expect(kept.stdout).toBe('moved infrom cronby handby the stack\n');
+  });
+
+  it('goes back if a port stays closed, also when the import is repeated', { tags: 'release' }, async () => {
+    const command = `command: sh -c 'trap exit TERM; httpd -f -p 127.0.0.1:80 & wait'`;
+    write('laptop', {
+      ...FILES,
+      'compose.yaml': FILES['compose.yaml'].replace('build: .', `build: .\n    ${command}`),
+    });
+    const line = '$S import compose --yes --accept-differences';
+    const killed = laptop(`echo $$ >${root}/pid; exec ${line} >${root}/said`);
+    await until('the wait', () => readFileSync(`${root}/said`, 'utf8').includes('Waiting for port 80 of shop_web'));
+    await laptop(`kill -9 $(cat ${root}/pid)`);
+    await killed;
+    const stderr = expect.stringMatching(/port 80 of shop_web accepted connections.*Compose runs shop again/s);
+    expect(await laptop(`${line} --timeout 5s`)).toMatchObject({ code: 3, stderr });
+    await expectAllWrites();
   });
 
   it('continues after an interruption, with every write, owner and mode', async () => {

@@ -156,3 +156,12 @@ it.each([
   const { image, names } = keptImageOf(input, container({ Config: { Image }, image: { RepoDigests } }));
   expect([image, names.includes(image)]).toEqual([want, !want.includes('@')]);
 });
+
+it.each([
+  ['is at work', {}, true, [expect.stringContaining('x-run-once: false')]],
+  ['has ended', {}, false, []],
+  ['is not meant to end', { runOnce: false }, true, []],
+])('a container with restart: "no" that %s', (_, keys, Running, obstacles) => {
+  const spec = specOf({}, { task: { restart: { condition: 'none' } }, ...keys });
+  expect(planImport(projectOf([container({ State: { Running } })]), [spec]).obstacles).toEqual(obstacles);
+});

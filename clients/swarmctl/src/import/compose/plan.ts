@@ -14,6 +14,7 @@ import {
   resolvePort,
   resolveReplicas,
   resolveRestartPolicy,
+  runsOnce,
 } from '@skep/objects';
 import { section } from '../plan-text.ts';
 import { portText } from './differences.ts';
@@ -64,7 +65,7 @@ export function planImport(project: ProjectFacts, specs: readonly ServiceSpec[])
         .filter(({ old }) => isData(old))
         .map((pair) => `${describeMismatch(pair)}. Make this file mount the same.`),
       ...doubled.map(({ path }) => `${path} stands for several paths of the server. Give each its own in this file.`),
-      ...project.containers.flatMap((one) => containerObstacle(one, specOf(specs, one.service)) ?? []),
+      ...project.containers.flatMap((one) => containerObstacle(one, specs) ?? []),
       ...project.others.flatMap((other) => otherObstacle(other, project) ?? []),
     ],
   };
@@ -116,12 +117,18 @@ function describeMismatch({ spec, old, mount }: MountPair): string {
 }
 
 function containerObstacle(
-  { name, State, Config, image }: Container,
-  spec: ServiceSpec | undefined,
+  { name, service, State, Config, image }: Container,
+  specs: readonly ServiceSpec[],
 ): string | undefined {
+  const spec = specOf(specs, service);
   if (spec === undefined) return undefined;
   if (image === undefined) return `The server no longer has the image of ${name}. Run "docker compose up -d" there.`;
   if (State.Restarting) return `${name} keeps restarting, so the stack would not come up. Repair it first.`;
+  const services = specs.map((one) => ({ spec: one }));
+  // The import would cut it off, start it again, and then wait for an end that may never come.
+  if (State.Running && spec.schedule === undefined && runsOnce({ spec }, services)) {
+    return `${name} runs once, and is at work. Wait for it. If it is not meant to end, give it "x-run-once: false".`;
+  }
   const test = spec.task.container.health?.test ?? [];
   const hasSameCheck = test.length === 0 || deepEqual(test, Config.Healthcheck?.Test);
   if (!State.Running || State.Health?.Status !== 'unhealthy' || !hasSameCheck) return undefined;

@@ -37,6 +37,7 @@ export interface ContainerJson {
   readonly State: {
     readonly Running: boolean;
     readonly Restarting: boolean;
+    readonly Pid: number;
     readonly ExitCode: number;
     readonly Health?: { readonly Status: string };
   };

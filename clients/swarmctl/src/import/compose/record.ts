@@ -36,6 +36,9 @@ export type OldNetwork = { readonly Name: string } & Readonly<
   Record<'Driver' | 'Internal' | 'Attachable' | 'EnableIPv6' | 'IPAM' | 'Options' | 'Labels', unknown>
 >;
 
+/** By service, the ports in its containers that are published, and accept connections. */
+export type OpenPorts = Readonly<Record<string, readonly number[]>>;
+
 export interface ImportRecord {
   readonly version: 1;
   readonly phase: Phase;
@@ -46,6 +49,8 @@ export interface ImportRecord {
   /** The volumes that stay in place, and need no copy. */
   readonly volumes: readonly string[];
   readonly copies: readonly FolderCopy[];
+  /** As they were under Compose. The previous release does not record them. */
+  readonly openPorts?: OpenPorts;
   /** When the last pass of the copies ended, by the node's clock. */
   readonly copiedAtMs?: number;
 }

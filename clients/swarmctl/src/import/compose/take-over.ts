@@ -12,10 +12,11 @@ import { createNetwork } from '../steps.ts';
 import { copyLive, copyRest } from './folder-copy.ts';
 import { keepDigest } from './images.ts';
 import { fenceNetworks, settled, stopContainers } from './old-containers.ts';
+import { awaitOpenPorts, findOpenPorts } from './open-ports.ts';
 import type { FolderCopy } from './record.ts';
 import { asImporting, type ImportContext, type Survey } from './survey.ts';
 
-/** Resolves when the stack runs. `onBegun` is called once this run, and no other, is in charge of the project. */
+/** Resolves when the stack serves. `onBegun` is called once this run, and no other, is in charge of the project. */
 export async function startStack(context: ImportContext, found: Survey, onBegun: () => void): Promise<void> {
   const { project, records, terminal, report } = context;
   const written = Promise.withResolvers<void>();
@@ -31,6 +32,7 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
             ...{ version: 1, phase: 'copying', nodeId: engine.nodeId, networks, copies: found.copies },
             volumes: [...new Set(found.pairs.flatMap(({ old }) => old.Name ?? []))],
             containers: containers.map(({ name, runs, restartPolicy }) => ({ name, runs, restartPolicy })),
+            openPorts: await findOpenPorts(project, before?.openPorts),
           },
     );
     onBegun();
@@ -59,6 +61,8 @@ export async function startStack(context: ImportContext, found: Survey, onBegun:
   // A repeated deploy may change nothing, and would then warn that its message is lost.
   const message = records.record?.phase === 'switched' ? '' : `Import from Docker Compose on ${project.engine.name}`;
   await deploy(context, found, { ...found.request, prepare }, { message, onWritten }).finally(written.resolve);
+  const specs = found.request.desired.services.map(({ spec }) => spec);
+  await awaitOpenPorts(context, specs);
 }
 
 /** Deploys the stack without what `asImporting` added. That restarts nothing, and gives rollbacks a clean revision. */

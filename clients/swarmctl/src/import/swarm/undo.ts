@@ -1,5 +1,5 @@
 import type { LocalVolume, Service } from '@skep/contracts';
-import { volumeScopeOf } from '@skep/objects';
+import { SERVICE_NAME_LABEL, volumeScopeOf } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { listServices, listTasks, READ } from '../../client/listing.ts';
 import { findReturnObstacle } from '../steps.ts';
@@ -22,7 +22,6 @@ import {
 
 /** Skep's containers have Swarm's labels too, and this one besides. */
 const SKEP_NODE_LABEL = 'com.skep.node.id';
-const SERVICE_NAME_LABEL = 'com.docker.swarm.service.name';
 
 /** Gives the imported services back to Swarm, on the nodes that have their data now. It can be repeated. */
 export async function undoImport(context: ImportContext, { swarm, plan }: Survey): Promise<void> {

@@ -1,7 +1,8 @@
 import type { Task } from '@skep/contracts';
 
-/** The label of a container that names its task, as in Docker Swarm. */
+/** The labels of a container that name its task and its service, as in Docker Swarm. */
 export const TASK_ID_LABEL = 'com.docker.swarm.task.id';
+export const SERVICE_NAME_LABEL = 'com.docker.swarm.service.name';
 /** The label of a task's container that names its node. Docker Swarm's containers lack it. */
 export const NODE_ID_LABEL = 'com.skep.node.id';
 /** On the container that is the first to use a volume or an empty host path: its name or path. */
