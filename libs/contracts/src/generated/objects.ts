@@ -257,7 +257,7 @@ export interface Service {
   readonly sharing?: SharingDecisions;
   /** Another service on its networks had its container name first, so the name leads to this one only within its stack. */
   readonly privateContainerName?: boolean;
-  /** Set while one of its routes mostly answers with 5xx. */
+  /** Set while one of its routes mostly answers with 5xx, or has not answered since it failed a release. */
   readonly failingRoutes?: FailingRoutes;
   /** For work that runs once: which services of its stack may be the same work under another name. */
   readonly runOrder?: RunOrder;
@@ -286,6 +286,11 @@ export interface FailingRoutes {
   readonly failedCount: number;
   /** The release or restore that came just before, such as "revision 6 of shop". Empty if none did. */
   readonly precededBy: string;
+  /**
+   * Set if that release has failed for its routes: what the first of them answers to the proxy's own request. The
+   * counts are then 0.
+   */
+  readonly probeStatus?: number;
 }
 
 export interface SharingDecisions {

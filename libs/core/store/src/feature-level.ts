@@ -5,9 +5,12 @@ import type { Cluster } from '@skep/contracts';
  * which a cluster therefore stores only once every member can. The level in use stands in the cluster's object, and
  * the leader raises it (see computeFeatureLevel).
  *
- * 13. Nothing yet. List here what this release stores for the first time.
+ * 13. `FailingRoutes.probeStatus`.
  */
 export const FEATURE_LEVEL_SUPPORTED = 13;
+
+/** The level from which a route that has failed a release is recorded. */
+export const FEATURE_LEVEL_PROBED_ROUTES = 13;
 
 /** The oldest release whose programs may run beside this one. What earlier ones have stored is migrated. */
 export const PREVIOUS_RELEASE = { version: '0.5.0', featureLevel: 12 } as const;

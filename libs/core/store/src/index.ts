@@ -2,6 +2,7 @@ export { HISTORY_EVENTS_MAX } from './change-history.ts';
 export { removalOf, updateOf, versionOf, writeOf } from './changes.ts';
 export {
   computeFeatureLevel,
+  FEATURE_LEVEL_PROBED_ROUTES,
   FEATURE_LEVEL_SUPPORTED,
   FEATURE_LEVEL_UNSAID,
   FeatureLevelError,

@@ -77,7 +77,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     failures,
     ...createControllers({ ...steady, timeline, answers: traffic }),
     new KeyedController({ ...steady, decision: auditReaper() }),
-    new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic) }),
+    new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic, routeChecks) }),
     new TimeRepairer(steady),
     new RootRotator({ ...dependencies, clock: clock.machine, signer }),
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),

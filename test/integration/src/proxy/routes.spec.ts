@@ -215,7 +215,7 @@ describe('a route', () => {
     expect(await deploy('200 OK', checked)).toMatchObject({ code: 0 });
     expect(await deploy('500 Quiet', checked, '--timeout', '10s')).toMatchObject({
       code: 3,
-      stderr: expect.stringMatching(/the deploy waits[^]*till.test of till_web keeps answering 500[^]*was rolled back/),
+      stderr: expect.stringMatching(/release waits[^]*till.test of till_web keeps answering 500[^]*was rolled back/),
     });
     await swarmctl('stack', 'rm', '--detach', 'till');
   });

@@ -1,9 +1,20 @@
-// Records on a service that its routes mostly answer 5xx. Only the leader has the figures, but every manager lists
-// problems. The record is written when the routes begin or cease to fail, and not for each count.
-import type { FailingRoutes, Service } from '@skep/contracts';
+// Records on a service that its routes mostly answer 5xx, or still do after a failed release. Only the leader has the
+// answers, but every manager lists problems. The record is written when the routes begin or cease to fail, and not for
+// each count.
+import type { FailingRoutes, Service, StackRevision } from '@skep/contracts';
 import { deepEqual, routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
-import { type AnswerCounts, historyOf, isUp, mostlyFail, pinsOf, sumOf } from '@skep/orchestration';
-import { type StoreView, updateOf } from '@skep/store';
+import {
+  type AnswerCounts,
+  hasAnswered,
+  historyOf,
+  isUp,
+  listProbes,
+  mostlyFail,
+  pinsOf,
+  sumOf,
+} from '@skep/orchestration';
+import { FEATURE_LEVEL_PROBED_ROUTES, featureLevelOf, type StoreView, updateOf } from '@skep/store';
+import type { RouteChecks } from '../../orchestration/revisions/route-checks.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
 import type { TrafficBoard } from '../traffic/traffic-board.ts';
@@ -21,10 +32,11 @@ const SILENCE_MS = 180_000;
 const JUST_BEFORE_MS = 15 * 60_000;
 
 type Traffic = Pick<TrafficBoard, 'routeCounts'>;
+type Prober = Pick<RouteChecks, 'recheck'>;
 /** A route's answers in the latest window, without the proxy's own redirects and refusals. */
 type Counter = (windowMs: number) => AnswerCounts;
 
-export function failingRoutesRecorder(traffic: Traffic): KeyedDecision {
+export function failingRoutesRecorder(traffic: Traffic, prober: Prober): KeyedDecision {
   let startedAtMs: number | undefined;
   return {
     name: 'failing-routes',
@@ -36,7 +48,9 @@ export function failingRoutesRecorder(traffic: Traffic): KeyedDecision {
       const service = view.get('service', serviceId);
       if (service === undefined) return { changes: [] };
       const { failingRoutes: before, ...rest } = service;
-      const failingRoutes = computeFailingRoutes(view, service, traffic, { nowMs, watchedMs: nowMs - startedAtMs });
+      const failingRoutes =
+        computeProbedRoutes(view, service, prober, nowMs) ??
+        computeFailingRoutes(view, service, traffic, { nowMs, watchedMs: nowMs - startedAtMs });
       const after = { ...rest, ...(failingRoutes && { failingRoutes }) };
       return {
         changes: failingRoutes === before ? [] : [updateOf('service', after)],
@@ -46,14 +60,55 @@ export function failingRoutesRecorder(traffic: Traffic): KeyedDecision {
   };
 }
 
-/** The record of the service's failing routes, if any. Returns the stored object itself while that is still true. */
+/** The record of the routes that have not answered their probes since a release failed for 5xx answers, if any. */
+function computeProbedRoutes(
+  view: StoreView,
+  service: Service,
+  prober: Prober,
+  nowMs: number,
+): FailingRoutes | undefined {
+  const { id, spec, specVersion, updateStatus, failingRoutes } = service;
+  if (routesOf(spec).length === 0 || featureLevelOf(view.cluster()) < FEATURE_LEVEL_PROBED_ROUTES) return undefined;
+  const stored = failingRoutes?.probeStatus === undefined ? undefined : failingRoutes;
+  const revisions = revisionsOf(view, stackOfSpec(spec) ?? '');
+  const [newest] = revisions;
+  const precededBy = stored?.precededBy ?? findFailedRelease(revisions);
+  if (precededBy === undefined) return undefined;
+  if (!view.tasksOfService(id).some((task) => isUp(view, task))) return stored;
+  // A change may have repaired the route, which must not stay a problem for another minute.
+  const results = prober.recheck(service, [newest?.id, newest?.state, specVersion, updateStatus?.state].join());
+  // Without an answer, as just after an election, the record stands.
+  const failing = listProbes(view, [service], []).flatMap(({ route }) => {
+    const result = results.find((one) => one.route === route);
+    if (result !== undefined && result.status > 0) return hasAnswered(result) ? [] : result;
+    return stored?.names.includes(route) ? { route, status: stored.probeStatus ?? 0 } : [];
+  });
+  const [first] = failing;
+  if (first === undefined) return undefined;
+  const names = failing.map(({ route }) => route);
+  if (deepEqual(names, stored?.names) && first.status === stored?.probeStatus) return stored;
+  const sinceAtMs = stored?.sinceAtMs ?? nowMs;
+  return { names, sinceAtMs, requestCount: 0, failedCount: 0, precededBy, probeStatus: first.status };
+}
+
+/** Names the last release that failed for 5xx answers, unless a later one has succeeded or is still to be judged. */
+function findFailedRelease(revisions: readonly StackRevision[]): string | undefined {
+  const found = revisions.find(
+    ({ state, cause, failedPaths }) =>
+      failedPaths !== undefined || (cause !== 'found' && state !== 'failed' && state !== 'superseded'),
+  );
+  return found?.failedPaths && `revision ${found.number} of ${found.stack}`;
+}
+
+/** The record of the routes that fail their visitors, if any. Returns the stored object while that is still true. */
 function computeFailingRoutes(
   view: StoreView,
   service: Service,
   traffic: Traffic,
   { nowMs, watchedMs }: { readonly nowMs: number; readonly watchedMs: number },
 ): FailingRoutes | undefined {
-  const { id: serviceId, spec, failingRoutes: stored } = service;
+  const { id: serviceId, spec, failingRoutes } = service;
+  const stored = failingRoutes?.probeStatus === undefined ? failingRoutes : undefined;
   if (view.get('maintenance', stackOfSpec(spec) ?? '') !== undefined) return undefined;
   const countOf = (route: string, windowMs: number): AnswerCounts => {
     const counts = traffic.routeCounts({ route, serviceId }, windowMs);

@@ -28,7 +28,8 @@ export function routeProblems(
   }
   if (failingRoutes !== undefined && state.servingCount > 0) {
     const host = routes.find((route) => failingRoutes.names.includes(routeNameOf(route)))?.host ?? '';
-    const command = `swarmctl route errors ${host.includes('*') ? `'${host}'` : host}`;
+    const ofVisitors = `swarmctl route errors ${host.includes('*') ? `'${host}'` : host}`;
+    const command = failingRoutes.probeStatus === undefined ? ofVisitors : `swarmctl service logs ${name}`;
     const texts = describeFailingRoutes(name, failingRoutes);
     return [toProblem({ ...about, ...texts, kind: 'route', key: 'answers', severity: 'error', command })];
   }

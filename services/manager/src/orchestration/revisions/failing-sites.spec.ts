@@ -2,7 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';
 import { behind, DATA, front, ROLLBACK, Site, updating } from '../../../testing/site-world.ts';
+import { failingRoutesRecorder } from '../../monitoring/problems/failing-routes.ts';
+import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { TrafficMonitor } from '../../monitoring/traffic/traffic-monitor.ts';
+import { RouteChecks } from './route-checks.ts';
 
 describe('a backend with data', () => {
   it.each([1, 2])('fails its release beside front:%d, and only a user rolls it back', async (frontTag) => {
@@ -189,5 +192,76 @@ describe.each([
     const site = await aBrokenSite();
     await site.release(file('500a', updating({ 'x-max-error-ratio': 1 })));
     expect(site.history.at(-1)).toBe('deploy succeeded');
+  });
+});
+
+describe('a route that has failed a release, and has no visitors', () => {
+  class WatchedSite extends Site {
+    hasVisitors = false;
+    requestedCount = 0;
+    recorder = this.elect();
+
+    /** A new leader knows only what is stored. */
+    elect() {
+      const ask = async (_, { probes }) => {
+        this.requestedCount += probes.length;
+        return { routeStatuses: { items: probes.map(() => this.statusOf()) } };
+      };
+      const checks = new RouteChecks({ store: this.store, answers: this.traffic, ask });
+      return (this.recorder = failingRoutesRecorder(this.traffic, checks));
+    }
+
+    async run(forMs) {
+      await super.run(forMs);
+      const { changes } = this.recorder.compute(
+        this.store.view,
+        this.service('shop_front').id,
+        this.fixture.clock.nowMs,
+      );
+      for (const change of changes) await this.store.propose(change);
+    }
+
+    get problems() {
+      const all = computeProblems(this.store.view, { hasLeader: true, members: [] }, this.fixture.clock.nowMs);
+      return all.filter(({ kind }) => kind === 'route').map(({ title }) => title);
+    }
+  }
+  const PROBLEMS = ['shop_front answers 500 on shop.test'];
+
+  async function broken({ featureLevel = 13, ...options } = {}) {
+    const site = await WatchedSite.serving({ front: front(1) }, { seconds: 10 });
+    site.store.seed({ action: 'update', kind: 'cluster', object: { ...site.store.view.cluster(), featureLevel } });
+    await site.release({ front: front(500) }, { seconds: 45, ...options });
+    return site;
+  }
+
+  it('is a problem, and is requested once a minute, until it answers', async () => {
+    const site = await broken();
+    await site.pass(240);
+    expect([site.problems, site.requestedCount]).toEqual([PROBLEMS, 5]);
+    site.statusOf = () => 200;
+    await site.pass(240);
+    expect([site.problems, site.requestedCount]).toEqual([[], 6]);
+  });
+
+  it('stays a problem under a new leader that gets no answer', async () => {
+    const site = Object.assign(await broken(), { statusOf: () => 0 });
+    site.elect();
+    await site.pass(240);
+    expect(site.problems).toEqual(PROBLEMS);
+  });
+
+  it('is no problem as soon as a release has repaired it', async () => {
+    const site = await broken();
+    await site.release({ front: front(2) }, { seconds: 15 });
+    expect(site.problems).toEqual([]);
+  });
+
+  it.each([
+    ['its automatic rollback', { rollbackOnFailure: true }],
+    ['a manager of the previous release', { featureLevel: 12 }],
+  ])('is not requested with %s', async (_, options) => {
+    const site = await broken(options);
+    expect([site.problems, site.requestedCount]).toEqual([[], 0]);
   });
 });

@@ -86,12 +86,36 @@ describe('a site without visitors', () => {
   });
 });
 
+describe('a rollback', () => {
+  it.each([
+    ['a stack', undefined],
+    ['one service', 'shop_front'],
+  ])('of %s fails if its route keeps answering 500', async (_, service) => {
+    const site = await aQuietSite({ front: front(1) });
+    await site.release({ front: front(2) }, { seconds: 15 });
+    site.statusOf = () => 500;
+    await site.rollBack(service);
+    expect(site.revisions[0].state).toBe('converging');
+    await site.pass(130);
+    expect(site.revisions[0]).toMatchObject({
+      state: 'failed',
+      error: expect.stringContaining('Route shop.test of shop_front keeps answering 500.'),
+    });
+  });
+});
+
+it('rolls back a broken route although work that runs once outlasts the timeout', async () => {
+  const site = await aQuietSite({ front: front(1) });
+  await site.release({ front: front(500), work: { image: 'work:1', restart: 'no' } }, UNDO);
+  expect([site.revisions[1].error, site.images]).toEqual([expect.stringContaining('answering 500'), 'front:1 work:1']);
+});
+
 it.each([true, false])('a first start may answer 503 for a minute (visitors: %s)', async (hasVisitors) => {
   const site = Object.assign(await Site.serving({ worker: { image: 'worker:1' } }), { hasVisitors });
   const readyAtMs = site.fixture.clock.nowMs + 60_000;
   Object.assign(site, { failure: { status: 503 }, failedShare: () => Number(site.fixture.clock.nowMs < readyAtMs) });
   await site.release(behind(1), { seconds: 55, revision: { timeoutMs: 120_000 } });
-  expect(site.routeChecks.describeErrors(site.service('shop_front'))).toContain('the deploy waits');
+  expect(site.routeChecks.describeErrors(site.service('shop_front'))).toContain('the release waits');
   await site.pass(10);
   expect(site.history.at(-1)).toBe('deploy succeeded');
 });

@@ -17,6 +17,8 @@ import type { RevisionHistory } from './revision-history.ts';
 
 /** How often a route is requested until it answers. */
 const PROBE_PERIOD_MS = 1_000;
+/** The same, after its release has failed. */
+const RECHECK_PERIOD_MS = 60_000;
 /** A worker gives up after 70 s. */
 const PROBE_DEADLINE_MS = 75_000;
 /** How long a route that hangs holds up the deploy of its fix. */
@@ -32,21 +34,29 @@ interface RouteCheckDependencies {
   readonly ask: Dispatcher['ask'];
 }
 
-/** What is known of one deploy's routes. Times are on the timeline. */
+/** Probes that are repeated until each has answered. `nextAtMs` is Infinity while a node is being asked. */
+interface Round {
+  nextAtMs: number;
+  results?: readonly ProbeResult[];
+}
+
+/** What is known of one release's routes. Times are on the timeline. */
 interface Checks {
   readonly token: string | undefined;
   before: readonly ProbeResult[];
-  /** The probes since the services last settled. `nextAtMs` is Infinity while a node is being asked. */
-  after?: { nextAtMs: number; results?: readonly ProbeResult[] } | undefined;
+  /** The probes since the services last settled. */
+  after?: Round | undefined;
   failingSinceMs?: number;
   changedNames?: ReadonlySet<string>;
 }
 
-/** Has a proxy request a stack's routes before and after each deploy. A new leader knows no earlier answers. */
+/** Has a proxy request a stack's routes before a deploy and after any release. A new leader knows no past answers. */
 export class RouteChecks {
   private readonly parts: RouteCheckDependencies;
   /** By the revision's ID. */
   private readonly checks = new Map<string, Checks>();
+  /** By the service's ID. */
+  private readonly rechecks = new Map<string, Round & { readonly occasion: string }>();
 
   constructor(parts: RouteCheckDependencies) {
     this.parts = parts;
@@ -70,11 +80,11 @@ export class RouteChecks {
   }
 
   /**
-   * Holds back a deploy's success while its routes answer 5xx, and fails it once that has lasted for its timeout. The
+   * Holds back a release's success while its routes answer 5xx, and fails it once that has lasted for its timeout. The
    * probes begin in the monitor period, so that a good release does not wait for them.
    */
   judge({ view, revisions: [newest, previous], services }: RevisionHistory, verdict: ReleaseVerdict): ReleaseVerdict {
-    if (newest?.cause !== 'deploy') return verdict;
+    if (newest === undefined) return verdict;
     const checks = this.checksOf(newest);
     const nowMs = this.parts.answers.timeline.nowMs();
     checks.after = verdict.isSettled ? (checks.after ?? { nextAtMs: nowMs }) : undefined;
@@ -82,11 +92,9 @@ export class RouteChecks {
     if (after === undefined) return verdict;
     const names = (checks.changedNames ??= changedNames(newest, previous));
     const changed = services.filter((one) => names.has(nameOf(one)));
-    if (nowMs >= after.nextAtMs) {
-      const open = after.results?.filter((one) => !hasAnswered(one)) ?? listProbes(view, services, changed);
-      void this.probeAfter(after, open);
-    }
-    if (verdict.verdict !== 'succeeded') return verdict;
+    if (nowMs >= after.nextAtMs) void this.repeat(after, listProbes(view, services, changed), PROBE_PERIOD_MS);
+    // Unfinished work starts no rollback, so it must not hide a route that the release has broken.
+    if (verdict.verdict !== 'succeeded' && verdict.isUnfinished !== true) return verdict;
     if (after.results === undefined) return WAITING;
     const failure = findRouteErrors(view, this.parts.answers, { changed, before, after: after.results });
     if (failure === undefined) return verdict;
@@ -101,7 +109,20 @@ export class RouteChecks {
       .flatMap(({ after }) => after?.results ?? [])
       .find(({ serviceName, status }) => serviceName === nameOf(service) && status >= 500);
     if (failed === undefined) return describeErrors(this.parts.answers, service);
-    return `answered the check of route ${failed.route} with ${failed.status}, and the deploy waits for that to end`;
+    return `answered the check of route ${failed.route} with ${failed.status}, and the release waits for that to end`;
+  }
+
+  /** The latest answers of the service's routes. Each is requested until it answers, and anew for a new `occasion`. */
+  recheck(service: Service, occasion: string): readonly ProbeResult[] {
+    const { store, answers } = this.parts;
+    for (const id of this.rechecks.keys()) if (store.view.get('service', id) === undefined) this.rechecks.delete(id);
+    const known = this.rechecks.get(service.id);
+    const round = known?.occasion === occasion ? known : { occasion, nextAtMs: -Infinity };
+    this.rechecks.set(service.id, round);
+    if (answers.timeline.nowMs() >= round.nextAtMs) {
+      void this.repeat(round, listProbes(store.view, [service], []), RECHECK_PERIOD_MS);
+    }
+    return round.results ?? [];
   }
 
   private checksOf({ id, watch }: StackRevision): Checks {
@@ -117,10 +138,12 @@ export class RouteChecks {
       if (view.get('revision', id)?.watch?.token !== token) this.checks.delete(id);
   }
 
-  private async probeAfter(after: NonNullable<Checks['after']>, probes: readonly RouteProbe[]): Promise<void> {
-    after.nextAtMs = Infinity;
-    after.results = probes.length === 0 ? [] : await this.probe(probes);
-    after.nextAtMs = this.parts.answers.timeline.nowMs() + PROBE_PERIOD_MS;
+  private async repeat(round: Round, probes: readonly RouteProbe[], periodMs: number): Promise<void> {
+    const answered = round.results?.filter(hasAnswered) ?? [];
+    const open = probes.slice(0, PROBES_MAX).filter(({ route }) => !answered.some((one) => one.route === route));
+    round.nextAtMs = Infinity;
+    round.results = open.length === 0 ? answered : [...answered, ...(await this.probe(open))];
+    round.nextAtMs = this.parts.answers.timeline.nowMs() + periodMs;
   }
 
   /** Has a proxy node request the routes, and returns their status codes, with 0 for no answer. Never rejects. */
