@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { LocalChannel } from '@skep/adapter-grpc/local';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { runCommandLine } from '../testing/captured-terminal.ts';
+import { fakeLeader } from '../testing/fake-leader.ts';
 import { FakeManager } from '../testing/fake-manager.ts';
 
 const NO_CHANGES = { services: [], networks: [], nodes: [], secrets: [], configs: [], volumes: [], waitingTasks: 0 };
@@ -66,14 +67,12 @@ beforeEach(async () => {
     resolveImage: () => ({ digest: `sha256:${'a'.repeat(64)}`, platforms: [] }),
     judgeServices: ({ changes }) => ({ states: changes.map(({ serviceId }) => ({ ...state, serviceId })) }),
     listProblems: () => ({ problems: [] }),
-    listRevisions: () => ({ revisions: [] }),
-    beginDeploy: () => ({}),
-    advanceDeploy: () => ({}),
+    ...fakeLeader(manager),
   };
   vi.spyOn(LocalChannel.prototype, 'client').mockImplementation(function (service) {
     const methods = Object.entries(realClient.call(this, service)).map(([name, real]) => [
       name,
-      // A slow machine renews a deploy's lease, for which nothing waits.
+      // A slow machine tells the leader that it is alive, for which nothing waits.
       async (request, options) =>
         request.step === 'renew' ? {} : hold(name, () => (stubs[name] ?? real)(request, options)),
     ]);
@@ -161,26 +160,15 @@ it('asks for the services of other stacks once in a deploy, and without their st
   ]);
 });
 
-it('learns without another call that an unchanged stack still answers errors', async () => {
+it('learns without another round trip that an unchanged stack still answers errors', async () => {
   await deploy(1);
   const newest = { stack: 'shop', number: 3, state: 'failed', error: '', failedPaths: { items: ['/'] } };
-  stubs.advanceDeploy = () => ({ newest });
-  await tripsOf('stack deploy shop', 0);
-  stubs.advanceDeploy = () => ({ newest, stillFails: true });
-  expect((await tripsOf('stack deploy shop', 3)).at(-1)).toEqual(['judgeServices']);
+  stubs.listRevisions = () => ({ revisions: [newest] });
+  expect((await tripsOf('stack deploy shop', 3)).at(-1)).toEqual(['listRevisions', 'judgeServices']);
 });
 
 const sizesOf = (trips, method) => trips.map((calls) => calls.filter((name) => name === method).length).filter(Boolean);
 
 it('looks each tag up once, and no more at a time than a node takes', async () => {
   expect(sizesOf(await deploy(30, 20), 'resolveImage')).toEqual([8, 8, 4]);
-});
-
-it('writes a changed service alone, and nothing after it has failed', async () => {
-  await deploy(8);
-  stubs.planChanges = () => ({ ...NO_CHANGES, services: [{ name: 'shop_s3x' }] });
-  expect(sizesOf(await tripsOf('stack deploy --detach shop'), 'updateService')).toEqual([3, 1, 4]);
-  const { id } = manager.service('shop_s3x');
-  manager.beforeUpdate = () => manager.services.delete(id);
-  expect(sizesOf(await tripsOf('stack deploy --detach shop', 1), 'updateService')).toEqual([3, 1]);
 });

@@ -19,6 +19,8 @@ import type {
   SubscribeLogsResponse,
   StackBackupsMethods,
   UpgradesMethods,
+  Activity,
+  ProblemsMethods,
   StacksMethods,
   UsageMethods,
   Task,
@@ -105,6 +107,7 @@ export class FakeManager {
   volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
   backups: Partial<RpcHandlers<BackupsMethods>> = {};
   stackBackups: Partial<RpcHandlers<StackBackupsMethods>> = {};
+  activities: readonly Activity[] = [];
   upgrades: Partial<RpcHandlers<UpgradesMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
@@ -160,6 +163,8 @@ export class FakeManager {
     manager.server.addService<BackupsMethods>('Backups', manager.backupHandlers(), allow);
     manager.server.addService<StackBackupsMethods>('StackBackups', manager.stackBackupHandlers(), allow);
     manager.server.addService<UpgradesMethods>('Upgrades', manager.upgradeHandlers(), allow);
+    const listProblems = async () => ({ problems: [], activities: { items: manager.activities } });
+    manager.server.addService<ProblemsMethods>('Problems', { listProblems }, allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }

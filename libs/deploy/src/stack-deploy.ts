@@ -101,11 +101,12 @@ export async function deployStack(
   const wayBack = options.onFailure ?? declaredWayBackOf(request.desired.services.map(({ spec }) => spec));
   const onFailure = wayBack === 'none' ? undefined : wayBack;
   const warn = (message: string): void => onStep({ kind: 'warning', message });
-  const commandOf = ({ desired: { services, files } }: CheckedStack): string =>
-    hash(
-      'sha256',
-      JSON.stringify([services.map(({ spec }) => spec), files.map(nameOf), request.prune, takesBackup, onFailure]),
-    );
+  const commandOf = ({ desired }: CheckedStack): string => {
+    // Other operators can read the hash, so no password or secret goes into it.
+    const services = desired.services.map(({ spec, registryCredentials }) => [spec, registryCredentials?.registry]);
+    const objects = [services, desired.networks, desired.volumes, desired.files.map(nameOf)];
+    return hash('sha256', JSON.stringify([objects, request.prune, takesBackup, onFailure]));
+  };
   const turn = new DeployTurn(request.stack, options);
   const submitted = (operation: Operation, checked: CheckedStack, shown: readonly string[]): SubmittedDeploy => ({
     operation,

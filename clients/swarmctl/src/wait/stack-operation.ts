@@ -164,6 +164,8 @@ class StackDisplay {
   async show(operation: Operation, { release, rollback, part }: GetOperationResponse): Promise<void> {
     const { stack, quiet, detach, onWritten } = this.options;
     const { kind, phase, writes } = operation;
+    if (part?.operation.state === 'succeeded' && this.isNew(part.operation.id))
+      for (const note of part.operation.notes) printLine(this.terminal.err, note);
     if (writes !== undefined && this.isNew('writes')) onWritten?.(writes, operation);
     // A plain deploy or rollback has one phase, for which the services' progress speaks.
     const hasPhases = kind === 'upgrade' || operation.takesBackup === true;

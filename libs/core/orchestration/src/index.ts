@@ -79,7 +79,7 @@ export {
   runsInVolume,
 } from './dependencies/included-runs.ts';
 export { withSkippedRun } from './dependencies/skip-run.ts';
-export { runningMigrationOf, runningTaskOf, stoppedMigrationWarning } from './dependencies/migrations.ts';
+export { runningMigrationOf, runningTaskOf, stoppedMigrationWarning, stopsRun } from './dependencies/migrations.ts';
 export { wasStoppedOutside } from './slots/restart.ts';
 export { STOPPED_OUTSIDE, withoutDoubtfulCompletion, withoutRerunAdvice } from './node-loss/interrupted-run.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';

@@ -3,6 +3,7 @@ import { aNetwork, anId, aVolume } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
+import { anOperation, fakeLeader } from '../../../testing/fake-leader.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 
 const partOf = (volume, key) => ({
@@ -41,10 +42,7 @@ let calls;
 let requests;
 /** By operation ID: how it differs from a success. */
 let endings;
-/** What the history is, and what a rollback would change. */
 let revisions;
-let rollbackChanges;
-let leaseToken;
 
 const stack = (line, options) =>
   runCommandLine(['--host', manager.address, 'stack', ...line.split(' ')], { input: COMPOSE, ...options });
@@ -52,21 +50,16 @@ const lastLines = (text, count) => text.trimEnd().split('\n').slice(-count);
 
 beforeEach(async () => {
   manager = await FakeManager.start();
-  [calls, requests, endings, revisions, rollbackChanges] = [[], [], {}, [], undefined];
+  [calls, requests, endings, revisions] = [[], [], {}, []];
   manager.serveStacks({
-    beginDeploy: async ({ token }) => {
-      leaseToken = token;
-      return revisions.some(({ state }) => state === 'succeeded') ? { fallbackNumber: 1 } : {};
-    },
-    advanceDeploy: async ({ step }) => {
-      calls.push(step);
-      const newest = revisions.find(({ cause }) => cause === 'deploy');
-      return newest ? { newest } : {};
-    },
-    rollBackStack: async () => ({ revision: revisions[0] }),
+    ...fakeLeader(manager),
+    rollBackStack: async () => ({
+      revision: revisions[0],
+      operation: anOperation({ kind: 'rollback', phase: 'releasing' }),
+    }),
+    getOperation: async ({ id }) => (id === '' ? {} : { operation: anOperation({ outcome: 'succeeded' }) }),
     listRevisions: async () => ({ revisions }),
-    getRevisionChanges: async () => ({ known: rollbackChanges !== undefined, services: rollbackChanges ?? [] }),
-    getMaintenance: async () => ({ enabled: false, unconfirmed: [] }),
+    getRevisionChanges: async () => ({ known: false, services: [] }),
   });
   manager.operations = {
     listNetworks: async () => ({ networks: [], nextPageToken: '' }),
@@ -260,7 +253,7 @@ describe('stack restore', () => {
     ['--data-only shop', { dataOnly: true }, 'Revision:  the running one stays'],
     ['--from shop staging', { stack: 'staging', source: 'shop' }, 'abcd1234 of stack shop'],
     ['--undo shop', { undo: true, backup: '' }, 'Restored shop to the replaced data'],
-    ['-d --allow-incomplete shop', { allowIncomplete: true }, 'The restore of stack "shop" continues.'],
+    ['-d --allow-incomplete shop', { allowIncomplete: true }, 'The restore of shop goes on.'],
   ])('takes %s', async (flags, request, text) => {
     const outcome = await stack(`restore ${flags}`, { answers: ['yes'] });
     expect(outcome).toMatchObject({ code: 0, err: expect.stringContaining(text) });
@@ -317,92 +310,6 @@ it('shows backups and restored data in the history', async () => {
     expect.stringMatching(/^2 .* succeeded +abcd1234 /),
     '',
   ]);
-});
-
-describe('stack deploy --backup', () => {
-  const deploy = (flags, options) => stack(`deploy --backup ${flags} - shop`, options);
-  const FAILED = revisionOf(2, { state: 'failed', error: 'It crashed.', backupId: BACKUP.id });
-  const WITH_DATA = expect.stringMatching(/abcd1234.*run "swarmctl stack rollback --with-data shop"\.$/);
-
-  it('waits for the backup under its lease before the first write, even with --detach', async () => {
-    expect(await deploy('-dqc')).toMatchObject({ code: 0, out: expect.stringMatching(/^backup abcd1234: taken\n/) });
-    expect(calls.slice(0, 3)).toEqual(['watch own', 'write', 'applied']);
-    expect(requests).toEqual([{ stack: 'shop', allowEmpty: false, deployToken: leaseToken }]);
-  });
-
-  it('waits for another operation first, however that ends', async () => {
-    const { backUpStack } = manager.stackBackups;
-    endings.other = { state: 'failed' };
-    manager.stackBackups.backUpStack = async (request) =>
-      calls.length > 0
-        ? backUpStack(request)
-        : { busyWith: operationOf('other', { kind: 'move', volumes: ['shop_files'] }), warnings: [] };
-    const { code, err } = await deploy('-dqc');
-    expect([code, err]).toEqual([0, 'The move of volume "shop_files" is in progress. Waiting for it.\n']);
-    expect(calls.slice(0, 3)).toEqual(['watch other', 'watch own', 'write']);
-  });
-
-  it('goes on if the stack has no data', async () => {
-    manager.stackBackups.backUpStack = async () => ({ warnings: [] });
-    expect(await deploy('-dqc')).toMatchObject({ code: 0, err: expect.stringContaining('has no data yet') });
-    expect(manager.services.size).toBe(1);
-  });
-
-  it.each([PLAN, planOf('affect')])('takes none if nothing would change', async (plan) => {
-    manager.operations.planChanges = async () => plan;
-    expect((await deploy('-dqc')).code).toBe(0);
-    expect(requests).toEqual([]);
-  });
-
-  it.each([
-    ['fails', () => void (endings.own = { state: 'failed', error: 'No space.' }), 'No space.'],
-    ['is interrupted', () => ({ interrupted: AbortSignal.abort() }), 'The backup of stack "shop" continues.'],
-    [
-      'is refused',
-      () => {
-        manager.stackBackups.backUpStack = () => Promise.reject(new RpcError('failed-precondition', 'No repository.'));
-      },
-      'No repository.',
-    ],
-  ])('changes nothing if the backup %s', async (_, arrange, reason) => {
-    const { code, err } = await deploy('-qc', arrange());
-    expect([code, lastLines(err, 2)]).toEqual([
-      1,
-      [expect.stringContaining(reason), expect.stringContaining('Nothing was changed, and no revision')],
-    ]);
-    expect([manager.services.size, calls.filter((call) => call !== 'watch own')]).toEqual([0, ['unchanged']]);
-  });
-
-  it('ends a failure with both ways back', async () => {
-    revisions = [FAILED, revisionOf(1)];
-    const { code, err } = await deploy('-qc');
-    expect([code, lastLines(err, 2)]).toEqual([
-      3,
-      [expect.stringContaining('"swarmctl stack rollback shop"'), WITH_DATA],
-    ]);
-  });
-
-  it.each([
-    ['the cluster', [revisionOf(3, { cause: 'rollback', user: '', restoredNumber: 1 })], undefined],
-    ["the services' own settings", [], []],
-  ])('names only --with-data after a rollback by %s', async (_, later, changes) => {
-    [revisions, rollbackChanges] = [[...later, FAILED, revisionOf(1)], changes];
-    const { code, err } = await deploy('-qc');
-    expect([code, lastLines(err, 1)]).toEqual([3, [WITH_DATA]]);
-    expect(err).not.toContain('stack rollback shop');
-  });
-
-  it('names a restore if there is no revision to return to', async () => {
-    revisions = [FAILED];
-    expect((await deploy('-qc')).err).toMatch(/"swarmctl stack restore --data-only --backup abcd1234 shop"\.\n$/);
-  });
-
-  it("does not offer an earlier release's backup if the deploy has left no revision", async () => {
-    revisions = [{ ...FAILED, backupId: '11111111' }, revisionOf(1)];
-    manager.operations.createNetwork = () => Promise.reject(new RpcError('failed-precondition', 'Not now.'));
-    const { code, err } = await deploy('-qc');
-    expect([code, err]).toEqual([1, expect.not.stringContaining('--with-data')]);
-  });
 });
 
 describe('stack rm', () => {

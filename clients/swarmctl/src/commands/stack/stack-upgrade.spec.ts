@@ -3,6 +3,7 @@ import { aService } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
+import { anOperation } from '../../../testing/fake-leader.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 
 let manager, requests;
@@ -18,7 +19,8 @@ const upgradeOf = (stack, fields) => ({
 function answerWith(outcomes) {
   const labelled = (stack) => ({ annotations: { name: `${stack}_web`, labels: { [STACK_LABEL]: stack } } });
   for (const id of Object.keys(outcomes)) manager.services.set(id, aService({ id, spec: labelled(id) }));
-  manager.serveStacks({ listRevisions: async () => ({ revisions: [] }) });
+  const ended = (stack) => anOperation({ ...upgradeOf(stack), phase: 'ended', outcome: outcomes[stack] });
+  manager.serveStacks({ getOperation: async ({ stack, id }) => (id === '' ? {} : { operation: ended(stack) }) });
   manager.upgrades = {
     upgradeStack: async (request) => {
       requests.push(request);
@@ -26,7 +28,6 @@ function answerWith(outcomes) {
       if (outcome instanceof Error) throw outcome;
       return { warnings: [], ...(outcome && { upgrade: upgradeOf(request.stack) }) };
     },
-    getUpgrade: async ({ stack }) => ({ upgrade: upgradeOf(stack, { phase: 'ended', outcome: outcomes[stack] }) }),
   };
 }
 

@@ -4,9 +4,9 @@ import path from 'node:path';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
-import { LocalChannel } from '@skep/adapter-grpc/local';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
+import { fakeLeader } from '../../../testing/fake-leader.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 
 const COMPOSE =
@@ -33,13 +33,7 @@ const stack = (...args: readonly string[]) => runCommandLine(['--host', manager.
 beforeEach(async () => {
   manager = await FakeManager.start();
   networks = [];
-  manager.serveStacks({
-    beginDeploy: async () => ({}),
-    advanceDeploy: async () => ({}),
-    prepareImage: async () => ({}),
-    listRevisions: async () => ({ revisions: [] }),
-    getMaintenance: async () => ({ enabled: false, unconfirmed: [] }),
-  });
+  manager.serveStacks(fakeLeader(manager));
   manager.operations = {
     listNetworks: async () => ({ networks, nextPageToken: '' }),
     listSecrets: async () => ({ secrets: [], nextPageToken: '' }),
@@ -80,25 +74,6 @@ describe('stack deploy', () => {
     const { out, err } = await run();
     expect(err).toMatch(/ {2}port 8080\/tcp +shop_web +on every node.*\n$/);
     expect(out).not.toContain('8080');
-  });
-
-  it('prints a refusal on one line, and the way back on the next', async () => {
-    const revision = { stack: 'shop', number: 2, state: 'failed', fileIds: [] };
-    const stubs = {
-      beginDeploy: async () => ({ fallbackNumber: 1 }),
-      advanceDeploy: async () => ({ newest: revision }),
-      listRevisions: async () => ({ revisions: [revision] }),
-      createService: () => Promise.reject(new RpcError('failed-precondition', 'Not\nnow.')),
-    };
-    const client = Object.getOwnPropertyDescriptor(LocalChannel.prototype, 'client').value;
-    const spy = vi.spyOn(LocalChannel.prototype, 'client').mockImplementation(function (service) {
-      return { ...client.call(this, service), ...stubs };
-    });
-    onTestFinished(() => spy.mockRestore());
-    expect(await deploy(COMPOSE)).toMatchObject({
-      code: 1,
-      err: expect.stringContaining('Not\\nnow.\nTo go back to revision 1'),
-    });
   });
 
   it('reads a network again that changes during the deploy', async () => {

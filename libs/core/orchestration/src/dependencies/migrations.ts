@@ -1,6 +1,6 @@
 // A migration is a job or a one-shot service whose completion another service waits for.
 import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, isMigration } from '@skep/objects';
+import { hostnameIn, isMigration, runsOnce, sameTaskSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { compareNewestFirst, isOnDownNode } from '../task-condition.ts';
 import { isOneShot } from './completion.ts';
@@ -18,6 +18,12 @@ export function runningTaskOf(view: StoreView, { id }: Service): Task | undefine
   const isAtWork = ({ desiredState, status: { state } }: Task): boolean =>
     desiredState === 'running' && (state === 'starting' || state === 'running');
   return view.tasksOfService(id).filter(isAtWork).sort(compareNewestFirst)[0];
+}
+
+/** Whether writing `after` cuts off a task of work that runs once. */
+export function stopsRun(view: StoreView, after: Service): boolean {
+  const run = after.spec.schedule === undefined ? runningTaskOf(view, after) : undefined;
+  return run !== undefined && runsOnce(after, view.list('service')) && !sameTaskSpec(run.spec, after.spec.task);
 }
 
 /** The warning for a change that replaces the service's tasks. Undefined unless it is a running migration. */

@@ -1,15 +1,7 @@
 import type { Mount, Route, Service, Task } from '@skep/contracts';
-import {
-  hasHostPorts,
-  isLocalVolume,
-  resolveReplicas,
-  resolveUpdateConfig,
-  routesOf,
-  runsOnce,
-  sameTaskSpec,
-} from '@skep/objects';
+import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { runningTaskOf, stoppedMigrationWarning } from '../dependencies/migrations.ts';
+import { stoppedMigrationWarning, stopsRun } from '../dependencies/migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
 import { isUp, ServiceContext } from '../task-condition.ts';
@@ -25,8 +17,7 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   if (before === undefined || before.specVersion === after.specVersion) return undefined;
   const ofMigration = stoppedMigrationWarning(view, before);
   if (ofMigration !== undefined) return ofMigration;
-  const run = before.spec.schedule === undefined ? runningTaskOf(view, before) : undefined;
-  if (run && runsOnce(after, view.list('service')) && !sameTaskSpec(run.spec, after.spec.task)) {
+  if (stopsRun(view, after)) {
     return 'Its run is in progress, and is stopped. Check for work that is half done.';
   }
   const hosts = new Set(servedRoutesOf(after).map(({ host }) => host));

@@ -63,7 +63,7 @@ export function contextFor(draft: StackDraft, signal: AbortSignal, submission = 
 export function beginWrites(draft: StackDraft): void {
   const found = draft.releaseOf(servicesOfStack(draft.view, draft.stack).map(toReleasedService));
   draft.change(({ watch }) => (watch ? { watch: { ...watch, ...found } } : {}));
-  draft.update({ phase: 'releasing', awaited: '', partId: undefined });
+  draft.update({ phase: 'releasing', awaited: '' });
 }
 
 /** Throws RpcError if a write is refused. */

@@ -154,10 +154,10 @@ describe.each([
     await site.release(file('500a'));
     site.failedShare = () => share;
     await site.pass(20);
-    const blamed = [];
-    const revision = { onLastingFailure: ({ number }) => blamed.push(number) };
-    await site.release(file('500a'), { seconds: 0, revision });
-    expect(blamed).toEqual(numbers);
+    await site.release(file('500a'), { seconds: 0 });
+    expect(site.revisions.slice(0, 1).flatMap(({ number, failedPaths }) => (failedPaths ? number : []))).toEqual(
+      numbers,
+    );
   });
 
   it('a fix that works only later becomes a rollback target', async () => {

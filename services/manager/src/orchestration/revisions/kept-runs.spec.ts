@@ -149,9 +149,10 @@ describe.each([
     expect([statesOf(world).at(-1), isAtWork(world)]).toEqual(['rollback succeeded', true]);
   });
 
-  it('is named by a deploy that replaces it', async () => {
+  it('is not cut off by a deploy that would replace it', async () => {
     const world = await working(90);
-    expect(await world.release(file('web:2', 3))).toEqual([expect.stringContaining('Its run is in progress')]);
+    await expect(world.release(file('web:2', 3))).rejects.toThrow(/is still running.*service rm shop_work/);
+    expect(isAtWork(world)).toBe(true);
   });
 
   it.each([1, 0])(

@@ -20,13 +20,19 @@ const version = (number) => ({
 async function aWorld() {
   const world = new StackWorld();
   const { store, logger, timeline, fixture } = world;
-  const clock = { wallTimeMs: () => fixture.clock.nowMs, sleep: () => world.pass(1) };
+  const { clock } = fixture;
   await world.release(version(1));
   await world.release({ ...version(2), added: { image: 'added' } });
   const pin = { id: 'shop_data', meta: EMPTY_META, nodeId: '', unused: false, stack: 'shop' };
   const { operation } = startOperation([pin], { id: 'part', kind: 'restore', nowMs: 0, stack: RESTORE });
   return Object.assign(world, {
     releases: new RevisionReleases({ store, logger, timeline, clock }),
+    async during(work) {
+      let isDone = false;
+      const result = work.finally(() => (isDone = true));
+      while (!isDone) await world.pass(1);
+      return result;
+    },
     enter(phase) {
       const object = { ...pin, operation: { ...operation, phase, stopsUsers: phase !== 'starting' } };
       store.seed({ action: store.view.get('pin', pin.id) ? 'update' : 'create', kind: 'pin', object });
@@ -40,7 +46,9 @@ it('keeps the stack stopped, and then starts the restored revision in the order 
   world.enter('releasing');
   const count = world.started.length;
   await world.pass(20);
-  const former = await world.releases.restore(RESTORE, { number: 1, backupId: 'b1', user: 'ann' }, signal);
+  const former = await world.during(
+    world.releases.restore(RESTORE, { number: 1, backupId: 'b1', user: 'ann' }, signal),
+  );
   await world.pass(200);
   expect([former.number, world.running(), world.started.length]).toEqual([2, [], count]);
 
@@ -51,7 +59,10 @@ it('keeps the stack stopped, and then starts the restored revision in the order 
   await world.pass(10);
   expect(world.running()).toEqual([]);
   world.nextState = nextState;
-  expect(await world.releases.awaitVerdict(RESTORE, signal)).toMatchObject({ number: 3, state: 'succeeded' });
+  expect(await world.during(world.releases.awaitVerdict(RESTORE, signal))).toMatchObject({
+    number: 3,
+    state: 'succeeded',
+  });
   const images = world.started.slice(count).map(({ spec }) => spec.container.image);
   expect([...new Set(images)]).toEqual([expect.stringContaining('db'), expect.stringContaining('web:1')]);
 });
@@ -61,7 +72,7 @@ it('adds one revision however often a step is repeated, and one more to go back'
   const release = { number: 1, backupId: 'b1', user: 'ann' };
   world.enter('releasing');
   for (const step of ['restore', 'restore', 'takeBack', 'takeBack'])
-    await world.releases[step](RESTORE, release, signal);
+    await world.during(world.releases[step](RESTORE, release, signal));
   expect(world.revisions.map(({ restoredNumber }) => restoredNumber)).toEqual([2, 1, undefined, undefined]);
   expect(world.service('shop_added')).toBeDefined();
 });

@@ -47,7 +47,8 @@ export class RevisionReleases implements StackReleases {
 
   isHealthy(stack: string): boolean {
     const history = this.draft(stack);
-    return history.newest?.state === 'succeeded' && findHealthy(history).length === history.services.length;
+    const healthy = findHealthy(history).filter(({ failingRoutes }) => failingRoutes === undefined);
+    return history.newest?.state === 'succeeded' && healthy.length === history.services.length;
   }
 
   mustClose({ id, name }: StackOperation): boolean {

@@ -1,6 +1,5 @@
 import { UPGRADE_LABELS } from '@skep/objects';
 import { aNode } from '@skep/objects/testing';
-import { RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { aCall, OPEN_GUARD } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
@@ -32,7 +31,7 @@ describe('an upgrade', () => {
     const world = await aWorld({ ...MIGRATING, cache: PLAIN.cache }, { 'app:1': '2' });
     world.started = [];
     await world.begin();
-    expect(await world.finish(losesEach)).toMatchObject({ outcome: 'succeeded', revision: 2, takesBackup: false });
+    expect(await world.finish(losesEach)).toMatchObject({ outcome: 'succeeded', revision: 2 });
     expect(world.builds()).toEqual({ web: '2', zmigrate: '2', cache: '1' });
     expect(world.started.map(({ serviceName }) => serviceName)).toEqual(['shop_zmigrate', 'shop_web']);
     expect(world.revisions[0]).toMatchObject({ state: 'succeeded', origin: { message: 'upgrade of app:1' } });
@@ -57,13 +56,18 @@ describe('an upgrade', () => {
   });
 
   it.each([
-    ['a migration', MIGRATING, { 'app:1': 'bad' }, 'shop_zmigrate'],
-    ['a service with a pinned volume', WITH_DATA, { 'app:1': 'bad', 'pg:17': '2' }, 'shop_db'],
-    ['one that asks for rollbacks', { db: { ...WITH_DATA.db, deploy: EAGER } }, { 'pg:17': 'bad' }, 'shop_db'],
-  ])('stops once %s has run the new image, and blocks the next', async (_, services, registry, writer) => {
+    ['a migration', MIGRATING, { 'app:1': 'bad' }],
+    ['a service with a pinned volume', WITH_DATA, { 'app:1': '2', 'pg:17': 'bad' }],
+    [
+      'a service beside one',
+      { ...WITH_DATA, db: { image: `pg:17@${digestOf('2')}`, volumes: ['data:/data'] } },
+      { 'app:1': 'bad', 'pg:17': '2' },
+    ],
+    ['one that asks for rollbacks', { db: { ...WITH_DATA.db, deploy: EAGER } }, { 'pg:17': 'bad' }],
+  ])('stops once %s has run the new image, and blocks the next', async (_, services, registry) => {
     const world = await aWorld(services, registry);
     const { outcome, summary } = await world.upgrade({ withoutBackup: true });
-    expect([outcome, summary]).toEqual(['stopped', expect.stringContaining(`new image of ${writer} may have`)]);
+    expect([outcome, summary]).toEqual(['stopped', expect.stringContaining('may have changed the data')]);
     expect(Object.values(world.builds())).not.toContain('1');
     expect(problemsOf(world, DAYS_MS)).toMatchObject([{ severity: 'error' }]);
     await expect(world.begin({ withoutBackup: true })).rejects.toThrow('Only a stack that works is upgraded');
@@ -77,10 +81,13 @@ describe('an upgrade', () => {
     expect(world.builds()).toEqual({ web: '1' });
   });
 
-  it('rolls back beside a database whose image has not changed', async () => {
-    const world = await aWorld(WITH_DATA, { 'app:1': 'bad' });
+  it.each(['rollback', 'restore'])('takes the declared %s only with what that needs', async (wayBack) => {
+    const world = new UpgradeWorld();
+    await world.releasePinned(WITH_DATA, { top: { 'x-release': { on_failure: wayBack } } });
+    world.registry['app:1'] = 'bad';
     await expect(world.begin()).rejects.toThrow(/has data, and cannot be backed up.*--no-backup/);
-    expect(await world.upgrade({ withoutBackup: true })).toMatchObject({ outcome: 'rolled-back' });
+    const { outcome } = await world.upgrade({ withoutBackup: true });
+    expect(outcome).toBe(wayBack === 'rollback' ? 'rolled-back' : 'stopped');
   });
 
   it('moves the services of a named tag together, and leaves out what the file says', async () => {
@@ -114,16 +121,15 @@ describe('an upgrade', () => {
     expect(world.latest).toBeUndefined();
   });
 
-  it('leaves no revision if an image cannot be fetched, or a deploy has changed it meanwhile', async () => {
+  it('leaves no revision if an image cannot be fetched, or its service is removed meanwhile', async () => {
     const world = await aWorld(PLAIN, { 'app:1': '2' });
-    world.calls.fetchImage = async () => 'The disk is full.';
+    world.fetchImage = async () => 'The disk is full.';
     expect(await world.upgrade()).toMatchObject({ outcome: 'not-started', summary: 'The disk is full.' });
-    world.calls.fetchImage = () => world.releasePinned({ ...PLAIN, web: { image: 'app:9' } }).then(() => undefined);
-    expect(await world.upgrade()).toMatchObject({
-      outcome: 'not-started',
-      summary: expect.stringContaining('changed or removed meanwhile'),
-    });
-    expect(world.revisions.map(({ origin }) => origin)).toEqual([undefined, undefined]);
+    await world.begin();
+    await world.control.removeService({ reference: 'shop_web' });
+    const summary = expect.stringContaining('changed or removed meanwhile');
+    expect(await world.finish()).toMatchObject({ outcome: 'not-started', summary });
+    expect(world.revisions).toHaveLength(1);
   });
 
   it('does not call a service up to date whose tasks run the image from before a failed release', async () => {
@@ -138,51 +144,25 @@ describe('an upgrade', () => {
   it('stops, and names the way back, if somebody removes a service meanwhile', async () => {
     const world = await aWorld(PLAIN, { 'app:1': '2' });
     await world.begin();
-    const pass = world.pass.bind(world);
-    world.pass = async (seconds) => {
-      if (world.builds().web) await world.api.Control.removeService({ reference: 'shop_web' }, aCall());
-      return pass(seconds);
-    };
-    const summary = expect.stringMatching(/removed services.*stack rollback shop/);
+    await world.pass(2);
+    await world.control.removeService({ reference: 'shop_web' });
+    const summary = expect.stringMatching(/was superseded.*stack rollback shop/);
     expect([await world.finish(), world.builds()]).toMatchObject([{ outcome: 'stopped', summary }, { cache: '1' }]);
   });
 
-  it('changes nothing while the backup repository cannot be read', async () => {
+  it('makes deploys wait until it has ended, and refuses other upgrades and scaling', async () => {
     const world = await aWorld(PLAIN, { 'app:1': '2' });
     await world.begin();
-    const record = world.store.view.get('upgrade', 'shop');
-    const object = { ...record, latest: { ...record.latest, takesBackup: true, restoresOnFailure: true } };
-    world.store.seed({ action: 'update', kind: 'upgrade', object });
-    world.calls.listStackBackups = () => Promise.reject(new RpcError('unavailable', 'No answer.'));
-    expect(await world.finish()).toMatchObject({ outcome: 'not-started', error: 'No answer.' });
-    expect(world.latest.revision).toBeUndefined();
-  });
-
-  it('records why the restore has failed', async () => {
-    const world = await aWorld(PLAIN, { 'app:1': 'bad' });
-    await world.begin();
-    const record = world.store.view.get('upgrade', 'shop');
-    const object = { ...record, latest: { ...record.latest, restoresOnFailure: true, backupId: 'b1' } };
-    world.store.seed({ action: 'update', kind: 'upgrade', object });
-    world.calls.listStackBackups = async () => ({});
-    world.calls.restoreStack = () => Promise.reject(new RpcError('not-found', 'No such backup.'));
-    expect(await world.finish()).toMatchObject({ outcome: 'stopped', summary: expect.stringContaining('--with-data') });
-    expect(world.revisions[0].error).toContain('No such backup.');
-  });
-
-  it('makes deploys and other upgrades wait until it has ended, and refuses scaling', async () => {
-    const world = await aWorld(PLAIN, { 'app:1': '2' });
-    const { updateService } = world.calls;
-    const lease = { stack: 'shop', token: 'deploy', timeoutMs: 0 };
-    let answers;
-    world.calls.updateService = async (...call) => {
-      await world.pass(60);
-      answers = [await world.api.Stacks.beginDeploy(lease, aCall()), await world.begin().catch(({ code }) => code)];
-      await expect(updateService(call[0], aCall())).rejects.toThrow('An upgrade of stack "shop" is in progress');
-      return updateService(...call);
-    };
-    expect(await world.upgrade()).toMatchObject({ outcome: 'succeeded' });
-    expect(answers).toMatchObject([{ busyWith: { number: 2, state: 'applying' } }, 'aborted']);
+    const refusal = 'An upgrade of stack "shop" is in progress';
+    for (const state of ['applying', 'applying', 'converging']) {
+      const { id: serviceId, meta, spec } = world.service('shop_web');
+      const begun = await world.client('Stacks').beginDeploy({ stack: 'shop', token: 'deploy', timeoutMs: 0 });
+      expect(begun).toMatchObject({ busyWith: { number: 2, state }, operation: { kind: 'upgrade' } });
+      await expect(world.begin()).rejects.toThrow(refusal);
+      await expect(world.control.updateService({ serviceId, ...meta, spec })).rejects.toThrow(refusal);
+      await world.pass(1);
+    }
+    expect(await world.finish()).toMatchObject({ outcome: 'succeeded' });
   });
 
   it("does not go on in a cluster that is restored from a backup of the managers' state", async () => {
@@ -218,10 +198,10 @@ describe('a schedule', () => {
     await look();
     expect(world.latest).toBeUndefined();
     await look(60);
-    expect(world.store.view.get('upgrade', 'blog').latest).toBeUndefined();
+    expect(world.store.view.get('upgrade', 'blog').running).toBeUndefined();
     expect(await world.finish()).toMatchObject({ user: 'schedule', changes: [{ service: 'shop_web' }] });
     await look();
-    expect(world.store.view.get('upgrade', 'blog').latest).toMatchObject({ phase: 'fetching' });
+    expect(world.store.view.get('upgrade', 'blog').running).toMatchObject({ phase: 'preparing' });
   });
 
   it('does not hide the advice of an upgrade that has stopped', async () => {

@@ -20,7 +20,11 @@ function cluster() {
   const handlers = createControlHandlers(counting);
   const { Stacks } = operatorApiOf(counting);
   aLeader(counting, { Control: handlers });
-  const stacks = new Proxy({}, { get: (_, method) => (request) => Stacks[method](request, aCall()) });
+  // No release ends here, so a deploy takes over from the one before instead of following it.
+  const stacks = new Proxy(
+    {},
+    { get: (_, method) => (request) => Stacks[method]({ ...request, waits: false }, aCall()) },
+  );
   const control = Object.fromEntries(
     Object.entries(handlers).map(([name, handler]) => [
       name,
@@ -60,7 +64,7 @@ function service(
 /** What was written besides the records of the deploy itself. */
 function writesSince(store, versionIndex) {
   const events = store.view.changes.after(versionIndex, 100).flatMap((commit) => commit.events);
-  return events.filter(({ kind }) => kind !== 'revision' && kind !== 'audit');
+  return events.filter(({ kind }) => !['revision', 'upgrade', 'audit'].includes(kind));
 }
 
 function shop(content: string, kind: 'secret' | 'config' = 'secret', name = 'shop_key') {
@@ -89,7 +93,8 @@ describe.each(['secret', 'config'] as const)('the versions of a %s', (kind) => {
     store.seed({ action: 'create', kind: 'task', object: task });
     for (let version = 2; version <= 12; version += 1) await deploy(shop(String(version), kind));
     expect(names(kind)).toHaveLength(12);
-    expect(await deploy(shop('13', kind))).toEqual(['shop_key.v13 created', 'shop_web updated', 'shop_key.v2 removed']);
+    expect(await deploy(shop('13', kind))).toEqual(['shop_key.v13 created', 'shop_web updated']);
+    expect(await deploy(shop('13', kind))).toContain('shop_key.v2 removed');
     store.seed({ action: 'remove', kind: 'task', id: task.id });
     expect(await deploy(shop('13', kind))).toContain('shop_key removed');
     expect(names(kind)).toHaveLength(11);
@@ -216,7 +221,7 @@ describe('a stack', () => {
       stacks,
       onStep: (step) => steps.push([nowMs, step.message]),
     });
-    await expect(removal).rejects.toThrow('stack history shop');
+    await expect(removal).rejects.toThrow('stack cancel shop');
     expect(steps).toEqual([[0, expect.stringContaining('Waiting up to 1')]]);
     expect(names('service')).not.toEqual([]);
   });

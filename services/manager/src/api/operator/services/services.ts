@@ -67,7 +67,7 @@ import {
 } from '../base/store-access.ts';
 import { withFileFellows, withFormerNames } from './run-order.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
-import { refuseRecreatedRun, refuseRerun, rerunWarnings } from './unknown-outcomes.ts';
+import { refuseRecreatedRun, refuseRerun, refuseStoppedRun, rerunWarnings } from './unknown-outcomes.ts';
 import { containerNameWarnings, withContainerNameClaim } from './container-names.ts';
 
 type ServiceMethod =
@@ -277,6 +277,7 @@ export function planUpdate(
   const after = finished(withCredentials(withImageRecord(view, before, changed), given));
   refuseVolumeHazards(view, after, file);
   if (restore === undefined) refuseRerun(view, before, after, now);
+  if (restore === undefined && file !== undefined) refuseStoppedRun(view, after);
   const cautions = [
     downtimeWarning(view, after) ?? [],
     restore || isDone ? [] : rerunWarnings(view, before, after),

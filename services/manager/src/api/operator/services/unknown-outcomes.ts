@@ -16,6 +16,8 @@ import {
   isAbandoned,
   isOneShot,
   isUnresolved,
+  runningMigrationOf,
+  stopsRun,
   tasksOnDownNodes,
   tasksUnderNameOf,
 } from '@skep/orchestration';
@@ -57,6 +59,17 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
       : task.spec.container.labels[STACK_LABEL] === stack;
   };
   refuseAmong(view, tasksOnDownNodes(view).filter(isRelated));
+}
+
+/** Throws RpcError if a release would cut off work that runs once. It waits instead for work that a service awaits. */
+export function refuseStoppedRun(view: StoreView, after: Service): void {
+  if (!stopsRun(view, after) || runningMigrationOf(view, after) !== undefined) return;
+  const { name } = after.spec.annotations;
+  throw new RpcError(
+    'failed-precondition',
+    `${name} runs once, and is still running. Wait for its end, or stop it with "swarmctl service rm ${name}". ` +
+      'If it is not meant to end, set "x-run-once: false".',
+  );
 }
 
 /** Warns if a change runs the service again although its last run's outcome is unknown, and may be unchecked. */

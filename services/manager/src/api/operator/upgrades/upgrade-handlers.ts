@@ -35,6 +35,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
+import { refuseStoppedRun } from '../services/unknown-outcomes.ts';
 import { planSafeguards } from '../stacks/safeguards.ts';
 import {
   acceptedOrigin,
@@ -119,10 +120,17 @@ export function upgradeHandlers(access: StoreAccess, dependencies: Dependencies)
       const { warnings, ...safeguards } = planSafeguards(view, stack, wanted, guard.principalOf(context));
       const changes = await withPlatforms(choice.changes, context);
       const hasErrors = await haveErrors(view, stack);
-      // The leader writes with all rights, so the caller's are checked here.
       const checked = fitDraftOf(view, stack, hasErrors);
-      const specs = changes.map((one) => upgradedSpecOf(upgradedServiceOf(checked, one), one));
-      await planChanges({ changes: specs.map((spec) => ({ kind: 'service', spec })), validateOnly: true }, context);
+      const upgraded = changes.map((change) => {
+        const service = upgradedServiceOf(checked, change);
+        return { ...service, spec: upgradedSpecOf(service, change) };
+      });
+      for (const service of upgraded) refuseStoppedRun(view, service);
+      // The leader writes with all rights, so the caller's are checked here.
+      await planChanges(
+        { changes: upgraded.map(({ spec }) => ({ kind: 'service', spec })), validateOnly: true },
+        context,
+      );
       const id = random.objectId();
       const user = isScheduled ? SCHEDULE_USER : callerNameOf(view, context.caller);
       const start = (draft: StackDraft): UpgradeStackResponse => {
