@@ -4,6 +4,7 @@ import { PREVIOUS_RELEASE } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
 
@@ -117,6 +118,7 @@ async function aThousandNodes({ latencyMs = 0 } = {}) {
     }),
   );
   const dispatcher = new Dispatcher({
+    failures: NO_FAILURES,
     store,
     clock,
     random,

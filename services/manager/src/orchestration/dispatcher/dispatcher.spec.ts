@@ -9,6 +9,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NodeEnd } from '../../../testing/node-end.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { nodeProblems } from '../../monitoring/problems/node-problems.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -55,7 +56,7 @@ class World {
 
   /** Starts a new leader's dispatcher, and connects all nodes to it. */
   async lead(): Promise<void> {
-    const dispatcher = new Dispatcher({ ...this, random, logger: silentLogger() });
+    const dispatcher = new Dispatcher({ failures: NO_FAILURES, ...this, random, logger: silentLogger() });
     const stop = new AbortController();
     const running = dispatcher.run(stop.signal);
     disposals.push(async () => {

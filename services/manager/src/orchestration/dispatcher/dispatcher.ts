@@ -10,15 +10,15 @@ import type {
   TrafficReport,
 } from '@skep/contracts';
 import { deepEqual, resolveDependencies } from '@skep/objects';
-import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
+import { type CallContext, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, EventOf, StoreView } from '@skep/store';
 import { removalError } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
-import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import { PROPOSAL_DEADLINE_MS, proposeOrReport } from '../../state/reconcile/propose-changes.ts';
 import { NodeRefusals } from '../../state/node-refusals.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { Admission } from '../../state/admission.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
 import { computeLiveness, computeTakeover } from './node-liveness.ts';
@@ -66,11 +66,8 @@ const STALL_MS = 300;
 /** How often a node update is attempted when it conflicts with other writes to the node. */
 const UPDATE_ATTEMPTS_MAX = 5;
 
-export interface DispatcherDependencies {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
+export interface DispatcherDependencies extends LoopDependencies {
   readonly random: Random;
-  readonly logger: Logger;
   /** The TCP ports in this manager's settings. */
   readonly ownPorts?: readonly number[];
   /** Receives the containers' resource usage samples. */
@@ -145,8 +142,8 @@ export class Dispatcher implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger } = this.dependencies;
-    await proposeChanges(store, computeTakeover(store.view, clock.wallTimeMs()), logger);
+    const { store, clock } = this.dependencies;
+    await proposeOrReport(this.dependencies, this.name, computeTakeover(store.view, clock.wallTimeMs()));
     const unsubscribe = store.subscribe((commit) => this.follow(commit));
     this.dependencies.usages.onPeriodChange(() => {
       for (const nodeId of this.sessions.keys()) this.network.notifySoon(nodeId, 'directives');
@@ -377,7 +374,7 @@ export class Dispatcher implements Runnable {
         this.sessions.delete(nodeId);
         logger.warn('session-expired', { nodeId });
       }
-      await proposeChanges(store, plan.changes, logger);
+      await proposeOrReport(this.dependencies, this.name, plan.changes);
       const periodMs = Math.max(LIVENESS_PERIOD_MS, Math.min(plan.calmMs, CALM_PERIOD_MS_MAX));
       if (periodMs === LIVENESS_PERIOD_MS) await clock.sleep(periodMs, signal);
       else await this.closed.wait({ clock, durationMs: periodMs }, signal);

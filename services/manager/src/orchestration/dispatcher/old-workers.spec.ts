@@ -2,6 +2,7 @@ import { aCluster, aNode, VirtualClock } from '@skep/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NodeEnd } from '../../../testing/node-end.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -17,7 +18,7 @@ async function aLeader() {
   );
   const random = { nextInt: (low) => low, objectId: () => 'session' };
   const usages = new UsageBoard({ store, clock });
-  const dispatcher = new Dispatcher({ store, clock, usages, random, logger: silentLogger() });
+  const dispatcher = new Dispatcher({ failures: NO_FAILURES, store, clock, usages, random, logger: silentLogger() });
   const stop = new AbortController();
   const running = dispatcher.run(stop.signal);
   onTestFinished(() => (stop.abort(), running));

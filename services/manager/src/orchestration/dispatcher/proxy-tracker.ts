@@ -1,9 +1,9 @@
 import type { Node } from '@skep/contracts';
-import type { Clock, Logger, Runnable } from '@skep/ports';
+import type { Runnable } from '@skep/ports';
 import { type Change, type ChangeEvent, isUnconfirmed, updateOf, waitsForPorts } from '@skep/store';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
-import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { proposeOrReport } from '../../state/reconcile/propose-changes.ts';
+import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { withStatus } from './node-liveness.ts';
 
 /** How long a proxy may take to confirm a change before it is a problem. A reload takes a few seconds at most. */
@@ -23,10 +23,7 @@ export interface ProxyIndexes {
   readonly isDraining: (nodeId: string, taskId: string) => boolean;
 }
 
-export interface ProxyTrackerOptions {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface ProxyTrackerOptions extends LoopDependencies {
   readonly indexes: () => ProxyIndexes;
 }
 
@@ -55,13 +52,13 @@ export class ProxyTracker implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger, indexes } = this.options;
+    const { store, clock, indexes } = this.options;
     for (const task of store.view.list('task')) if (isUnconfirmed(task)) this.awaitingIds.add(task.id);
     while (!signal.aborted) {
       this.woken.take();
       if (waitsForPorts(store.view)) {
         const confirmed = indexes();
-        await proposeChanges(store, [...this.confirmTasks(confirmed), ...this.markNodes(confirmed)], logger);
+        await proposeOrReport(this.options, this.name, [...this.confirmTasks(confirmed), ...this.markNodes(confirmed)]);
       } else this.lags.clear();
       if (this.awaitingIds.size > 0 && waitsForPorts(store.view)) await clock.sleep(BUSY_PERIOD_MS, signal);
       else await this.woken.wait(waitsForPorts(store.view) ? { clock, durationMs: IDLE_PERIOD_MS } : undefined, signal);

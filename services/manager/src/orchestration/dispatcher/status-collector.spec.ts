@@ -4,6 +4,7 @@ import { Store } from '@skep/store';
 import { aTask, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { computeStatusChanges, StatusCollector } from './status-collector.ts';
 
@@ -105,7 +106,7 @@ describe('the status collector', () => {
   it('drops reports about tasks that are not on the reporting node', async () => {
     const clock = new VirtualClock();
     const store = new MemoryReplicatedStore(clock);
-    const collector = new StatusCollector({ store, clock, logger: silentLogger() });
+    const collector = new StatusCollector({ failures: NO_FAILURES, store, clock, logger: silentLogger() });
     const stop = new AbortController();
     const running = collector.run(stop.signal);
     collector.report('n1', 't1', status('running'));
@@ -132,7 +133,7 @@ describe('the status collector', () => {
     const store = new MemoryReplicatedStore(clock);
     const task = aTask({ id: 't1', nodeId: 'n1', status: status('assigned') });
     store.seed({ action: 'create', kind: 'task', object: task });
-    const collector = new StatusCollector({ store, clock, logger: silentLogger() });
+    const collector = new StatusCollector({ failures: NO_FAILURES, store, clock, logger: silentLogger() });
     const stop = new AbortController();
     const running = collector.run(stop.signal);
     const comesAgain = (): void => collector.report('n1', 't1', status('preparing'));

@@ -1,11 +1,11 @@
 import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual, isTerminal, withKillTimes } from '@skep/objects';
 import { servedUntilOf, withLateCompletion, withoutDoubtfulCompletion } from '@skep/orchestration';
-import type { Clock, Logger, Runnable } from '@skep/ports';
+import type { Runnable } from '@skep/ports';
 import { type Change, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
-import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { proposeOrReport } from '../../state/reconcile/propose-changes.ts';
+import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { computeRoutePorts } from './route-ports.ts';
 
 /** Statuses that arrive within this time share a transaction. It is short, as it delays a replica joining its VIP. */
@@ -24,16 +24,12 @@ interface ReportedStatus {
  */
 export class StatusCollector implements Runnable {
   readonly name = 'status-collector';
-  private readonly store: ReplicatedStore;
-  private readonly clock: Clock;
-  private readonly logger: Logger;
+  private readonly dependencies: LoopDependencies;
   private readonly wake = new DirtyKeys();
   private reported = new Map<string, ReportedStatus>();
 
-  constructor(dependencies: { store: ReplicatedStore; clock: Clock; logger: Logger }) {
-    this.store = dependencies.store;
-    this.clock = dependencies.clock;
-    this.logger = dependencies.logger;
+  constructor(dependencies: LoopDependencies) {
+    this.dependencies = dependencies;
   }
 
   /**
@@ -41,7 +37,7 @@ export class StatusCollector implements Runnable {
    * cannot fill the buffer. Other invalid reports are dropped at write time, against the latest state.
    */
   report(nodeId: string, taskId: string, status: TaskStatus): void {
-    if (this.store.view.get('task', taskId)?.nodeId !== nodeId || !agentMayWrite(status.state)) return;
+    if (this.dependencies.store.view.get('task', taskId)?.nodeId !== nodeId || !agentMayWrite(status.state)) return;
     this.reported.set(taskId, newestOf(this.reported.get(taskId), { nodeId, status }));
     this.wake.mark(ALL_KEYS);
   }
@@ -49,7 +45,7 @@ export class StatusCollector implements Runnable {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.wake.wait(undefined, signal);
-      await this.clock.sleep(COLLECT_MS, signal);
+      await this.dependencies.clock.sleep(COLLECT_MS, signal);
       if (!signal.aborted) await this.write();
     }
   }
@@ -63,12 +59,9 @@ export class StatusCollector implements Runnable {
       this.reported.delete(taskId);
     }
     if (this.reported.size > 0) this.wake.mark(ALL_KEYS);
-    const applied = await proposeChanges(
-      this.store,
-      computeStatusChanges(this.store.view, batch, this.clock.wallTimeMs()),
-      this.logger,
-    );
-    if (applied) return;
+    const { store, clock } = this.dependencies;
+    const changes = computeStatusChanges(store.view, batch, clock.wallTimeMs());
+    if (await proposeOrReport(this.dependencies, this.name, changes)) return;
     // A task was changed concurrently. Retry the batch, except where a node has since reported something newer.
     for (const [taskId, reported] of batch) {
       const since = this.reported.get(taskId);

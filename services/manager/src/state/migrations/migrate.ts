@@ -12,7 +12,7 @@ import {
   type StoreView,
   updateOf,
 } from '@skep/store';
-import { proposeChanges } from '../reconcile/propose-changes.ts';
+import { ChangeTooLarge, proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ManagerMember, ReplicatedStore } from '../replicated-store.ts';
 import { withRecordedQuotes } from './quoted-output.ts';
 import { withRecordedWaits } from './sharing.ts';
@@ -86,7 +86,13 @@ export async function migrate(
       if (clock.monotonicMs() < announcedAtMs) continue;
       throw new Error(TOO_OLD);
     }
-    if (!(await proposeChanges(store, computeMigrations(store.view), logger))) continue;
+    const isMigrated = await proposeChanges(store, computeMigrations(store.view), logger).catch((error: unknown) => {
+      if (!(error instanceof ChangeTooLarge)) throw error;
+      // The object stays as it was. Without a leader, nobody could make it smaller.
+      logger.error('object-not-migrated', { error });
+      return error.areOthersApplied;
+    });
+    if (!isMigrated) continue;
     if (!isOld || (await proposeChanges(store, [updateOf('cluster', { ...cluster, featureLevel })], logger))) return;
   }
 }

@@ -1,5 +1,5 @@
 import type { Logger } from '@skep/ports';
-import type { ChangeEvent, StoreAction, StoreView } from '@skep/store';
+import { type ChangeEvent, OBJECT_BYTES_MAX, type StoreAction, type StoreView } from '@skep/store';
 import { anId, aService, eventually, LoopClock, VirtualClock } from '@skep/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
@@ -167,6 +167,32 @@ describe('a controller', () => {
       expect(decision.looks.size).toBe(lookCount);
       answer.resolve();
       await eventually(() => seen(store, anId('c')), { timeoutMs: 60_000, what: 'the last one is seen' });
+    });
+  });
+
+  it('reports a change that is too large as the failure of its key, and tries it again after a pause', async () => {
+    const { store, decision } = setUp();
+    store.seed(create('large'), create('small'));
+    const compute = decision.compute.bind(decision);
+    let padding = 'x'.repeat(OBJECT_BYTES_MAX);
+    decision.compute = (view, key) => {
+      const plan = compute(view, key);
+      if (key === anId('large') && plan.changes[0])
+        plan.changes[0].actions[0].object.spec.annotations.labels.x = padding;
+      return plan;
+    };
+    const clock = new VirtualClock();
+    const reports = [];
+    const failures = {
+      noteFailure: (_, key) => reports.push(key === anId('large') && 'failure') && 10_000,
+      noteSuccess: (_, key) => key === anId('large') && reports.push('success'),
+    };
+    await whileRunning(new KeyedController({ failures, store, decision, clock, logger }), async () => {
+      await clock.advance(15_000);
+      expect([seen(store, anId('small')), reports]).toEqual([true, ['failure', 'failure']]);
+      padding = '';
+      await clock.advance(10_000);
+      expect([seen(store, anId('large')), reports.at(-1)]).toEqual([true, 'success']);
     });
   });
 

@@ -6,7 +6,7 @@ import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
 import type { FailureReports, LoopDependencies } from './keyed-jobs.ts';
 import { timeSliced, SLICE_MS } from './time-slice.ts';
-import { proposeChanges } from './propose-changes.ts';
+import { ChangeTooLarge, proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it is to run again although nothing may have changed. */
 export interface KeyedPlan {
@@ -49,7 +49,8 @@ export function* planOf(decision: KeyedDecision, view: StoreView, key: string, n
 
 /** What was decided in one time slice. */
 interface Slice {
-  readonly keys: readonly string[];
+  /** The changes of each key whose decision did not throw. */
+  readonly plans: ReadonlyMap<string, readonly Change[]>;
   readonly changes: readonly Change[];
   /** Whether it used the whole slice. */
   readonly isFull: boolean;
@@ -220,40 +221,57 @@ export class KeyedController implements Runnable {
     const startedAtMs = this.clock.monotonicMs();
     const endsAtMs = startedAtMs + SLICE_MS;
     const changes: Change[] = [];
-    const keys: string[] = [];
+    const plans = new Map<string, readonly Change[]>();
     const written = new Set<string>();
     for (let key: string | undefined = first; key !== undefined; ) {
-      keys.push(key);
       const plan = yield* this.plan(key, nowMs);
       // One transaction cannot create an object twice, and its second update would undo the first.
       if (this.decision.hasIndependentKeys !== true && !claimObjects(plan, written)) this.dirty.mark(key);
-      else for (const change of plan.changes) changes.push(change);
+      else if (!this.backingOff.has(key)) {
+        plans.set(key, plan.changes);
+        for (const change of plan.changes) changes.push(change);
+      }
       const waitMs = plan.requeueAtMs === undefined ? undefined : Math.min(plan.requeueAtMs - nowMs, REQUEUE_MS_MAX);
       if (waitMs !== undefined) this.dueAtMs.set(key, startedAtMs + waitMs);
       key = this.clock.monotonicMs() < endsAtMs ? others.next().value : undefined;
     }
     this.decidedMs += this.clock.monotonicMs() - startedAtMs;
-    return { keys, changes, isFull: this.clock.monotonicMs() >= endsAtMs };
+    return { plans, changes, isFull: this.clock.monotonicMs() >= endsAtMs };
   }
 
   /** The next leader would meet the same object, so an error holds back only its key. */
   private *plan(key: string, nowMs: number): Steps<KeyedPlan> {
     try {
-      const plan = yield* planOf(this.decision, this.store.view, key, nowMs);
-      this.failures.noteSuccess(this.name, key);
-      return plan;
+      return yield* planOf(this.decision, this.store.view, key, nowMs);
     } catch (error) {
       this.backingOff.add(key);
       return { changes: [], requeueAtMs: nowMs + this.failures.noteFailure(this.name, key, error) };
     }
   }
 
-  private async propose({ keys, changes }: Slice, signal: AbortSignal): Promise<void> {
-    if (changes.length === 0) return;
-    const applied = await proposeChanges(this.store, changes, this.logger);
+  private async propose({ plans, changes }: Slice, signal: AbortSignal): Promise<void> {
+    let applied = true;
+    let oversize: ChangeTooLarge | undefined;
+    try {
+      if (changes.length > 0) applied = await proposeChanges(this.store, changes, this.logger);
+    } catch (error) {
+      if (!(error instanceof ChangeTooLarge)) throw error;
+      oversize = error;
+      applied = error.areOthersApplied;
+    }
+    for (const [key, own] of plans) {
+      if (oversize?.changes.some((change) => own.includes(change))) this.retryLater(key, oversize);
+      else this.failures.noteSuccess(this.name, key);
+    }
     if (applied) return;
     await this.clock.sleep(CONFLICT_RETRY_MS, signal);
-    for (const key of keys) this.dirty.mark(key);
+    for (const key of plans.keys()) this.dirty.mark(key);
+  }
+
+  /** Events still make the key due, because its other changes must not wait: one key may stand for all tasks. */
+  private retryLater(key: string, error: ChangeTooLarge): void {
+    const dueAtMs = this.clock.monotonicMs() + this.failures.noteFailure(this.name, key, error);
+    this.dueAtMs.set(key, Math.min(dueAtMs, this.dueAtMs.get(key) ?? dueAtMs));
   }
 
   private takeKeys(): ReadonlySet<string> {

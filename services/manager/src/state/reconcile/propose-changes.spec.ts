@@ -1,11 +1,19 @@
 import { anId, aService, aTask } from '@skep/objects/testing';
 import { type Change, OBJECT_BYTES_MAX, TRANSACTION_BYTES_MAX } from '@skep/store';
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ReplicationError } from '../replicated-store.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
-import { ACTIONS_PER_TRANSACTION_MAX, batchChanges, joinChanges, proposeChanges } from './propose-changes.ts';
+import {
+  ACTIONS_PER_TRANSACTION_MAX,
+  batchChanges,
+  ChangeTooLarge,
+  joinChanges,
+  proposeChanges,
+  proposeOrReport,
+  proposeUntilApplied,
+} from './propose-changes.ts';
 
 const change = (id: string, actions: number): Change => ({
   preconditions: [{ kind: 'task', id, versionIndex: 1 }],
@@ -68,11 +76,27 @@ describe('changes that a leader proposes', () => {
     expect(store.view.list('service').map(({ id }) => id)).toEqual(names.map(anId).sort());
   });
 
-  it('are made without the one that is too large for any, which does not cost the leadership', async () => {
+  it('are made without the one that is too large for any, which is an error', async () => {
     const store = new MemoryReplicatedStore();
-    const changes = names.map((name) => creation(name, name === 'c' ? OBJECT_BYTES_MAX : 1));
-    expect(await proposeChanges(store, changes, silentLogger())).toBe(true);
+    const changes = names.map((name) => creation(name, name === 'a' ? OBJECT_BYTES_MAX : TRANSACTION_BYTES_MAX / 3));
+    const error = await proposeChanges(store, changes, silentLogger()).catch((thrown) => thrown);
+    expect(error).toBeInstanceOf(ChangeTooLarge);
+    expect([error.changes.length, error.changes[0] === changes[0], error.areOthersApplied]).toEqual([1, true, true]);
     expect(store.view.count('service')).toBe(names.length - 1);
+  });
+
+  it('are not repeated if they are too large', async () => {
+    const parts = { store: new MemoryReplicatedStore(), logger: silentLogger() };
+    const proposing = proposeUntilApplied(parts, new AbortController().signal, () => creation('a', OBJECT_BYTES_MAX));
+    await expect(proposing).rejects.toThrow('exceeds the limit');
+  });
+
+  it('are reported if they are too large, and the loop must go on', async () => {
+    const failures = { noteFailure: vi.fn(), noteSuccess: vi.fn() };
+    const parts = { store: new MemoryReplicatedStore(), logger: silentLogger(), failures };
+    expect(await proposeOrReport(parts, 'loop', [creation('a', OBJECT_BYTES_MAX), creation('b', 1)])).toBe(true);
+    expect(failures.noteFailure).toHaveBeenCalledWith('loop', expect.anything(), expect.any(ChangeTooLarge));
+    expect(failures.noteSuccess).not.toHaveBeenCalled();
   });
 
   it('are to be decided on again when the manager has too much to do', async () => {

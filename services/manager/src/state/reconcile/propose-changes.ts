@@ -1,3 +1,4 @@
+import { mustExist } from '@skep/base';
 import type { Clock, Logger } from '@skep/ports';
 import {
   type Change,
@@ -8,6 +9,8 @@ import {
   type StoreView,
 } from '@skep/store';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
+import { ALL_KEYS } from './dirty-keys.ts';
+import type { LoopDependencies } from './keyed-jobs.ts';
 
 /** Actions in one transaction: keeps a transaction well below the size limit and its apply short. */
 export const ACTIONS_PER_TRANSACTION_MAX = 200;
@@ -83,10 +86,24 @@ export function joinChanges(changes: readonly Change[]): Change {
   return { preconditions: [...preconditions.values()], actions };
 }
 
+/** Some changes exceed the size limit by themselves. It is no ReplicationError, as the next leader would meet it too. */
+export class ChangeTooLarge extends Error {
+  override readonly name = 'ChangeTooLarge';
+  readonly changes: readonly Change[];
+  /** What `proposeChanges` would have returned without them. */
+  readonly areOthersApplied: boolean;
+
+  constructor(refusals: ReadonlyMap<Change, string>, areOthersApplied: boolean) {
+    super(refusals.values().next().value);
+    this.changes = [...refusals.keys()];
+    this.areOthersApplied = areOthersApplied;
+  }
+}
+
 /**
  * Proposes all changes. True when each was applied; false when one met a conflict, or a manager that has too much to
- * do: the caller looks at the state again and decides again. A change that is too large by itself is logged and left
- * out: to give up leadership for it would only have the next leader meet it. Rejects when leadership or quorum is lost.
+ * do: the caller looks at the state again and decides again. Rejects with ChangeTooLarge after it has proposed all
+ * other changes, and with ReplicationError when leadership or quorum is lost.
  */
 export async function proposeChanges(
   store: ReplicatedStore,
@@ -94,13 +111,32 @@ export async function proposeChanges(
   logger: Logger,
 ): Promise<boolean> {
   const batches = batchChanges(store.view, changes);
+  const refusals = new Map<Change, string>();
   let allApplied = true;
   for (let start = 0; start < batches.length; start += PROPOSALS_IN_FLIGHT_MAX) {
     const inFlight = batches.slice(start, start + PROPOSALS_IN_FLIGHT_MAX);
-    const applied = await Promise.all(inFlight.map((batch) => proposeBatch(store, batch, logger)));
+    const applied = await Promise.all(inFlight.map((batch) => proposeBatch(store, batch, logger, refusals)));
     allApplied &&= applied.every((isApplied) => isApplied);
   }
+  if (refusals.size > 0) throw new ChangeTooLarge(refusals, allApplied);
   return allApplied;
+}
+
+/** For a loop whose error would end the leader's term. It reports a change that is too large, and goes on without it. */
+export async function proposeOrReport(
+  { store, logger, failures }: Omit<LoopDependencies, 'clock'>,
+  controller: string,
+  changes: readonly Change[],
+): Promise<boolean> {
+  try {
+    const isApplied = await proposeChanges(store, changes, logger);
+    failures.noteSuccess(controller, ALL_KEYS);
+    return isApplied;
+  } catch (error) {
+    if (!(error instanceof ChangeTooLarge)) throw error;
+    failures.noteFailure(controller, ALL_KEYS, error);
+    return error.areOthersApplied;
+  }
 }
 
 /** Plans again after a conflict. For changes that must not be lost, such as the answer of an outside service. */
@@ -117,7 +153,13 @@ export async function proposeUntilApplied(
   }
 }
 
-async function proposeBatch(store: ReplicatedStore, batch: readonly Change[], logger: Logger): Promise<boolean> {
+/** Adds each change that is too large to `refusals`, with the reason. The result is about the others. */
+async function proposeBatch(
+  store: ReplicatedStore,
+  batch: readonly Change[],
+  logger: Logger,
+  refusals: Map<Change, string>,
+): Promise<boolean> {
   try {
     const outcome = await store.propose(joinChanges(batch), { deadlineMs: CONTROLLER_DEADLINE_MS });
     if (outcome.kind === 'applied') return true;
@@ -131,11 +173,11 @@ async function proposeBatch(store: ReplicatedStore, batch: readonly Change[], lo
     }
     if (error.code !== 'too-large') throw error;
     if (batch.length === 1) {
-      logger.error('change-too-large', { objects: batch[0]?.preconditions, error });
+      refusals.set(mustExist(batch[0], 'a change'), error.message);
       return true;
     }
   }
   const half = Math.ceil(batch.length / 2);
-  const first = await proposeBatch(store, batch.slice(0, half), logger);
-  return (await proposeBatch(store, batch.slice(half), logger)) && first;
+  const first = await proposeBatch(store, batch.slice(0, half), logger, refusals);
+  return (await proposeBatch(store, batch.slice(half), logger, refusals)) && first;
 }

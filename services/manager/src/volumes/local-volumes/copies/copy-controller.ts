@@ -14,7 +14,7 @@ import { type ChangeEvent, writeOf } from '@skep/store';
 import { runHelper } from '@skep/helper-containers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
-import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
+import { proposeOrReport } from '../../../state/reconcile/propose-changes.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import { operationsOf } from '../operations/operation-records.ts';
 import { operationOfTemporary } from '../operations/staging.ts';
@@ -78,7 +78,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
   }
 
   private async resolveDoubts(signal: AbortSignal): Promise<void> {
-    const { store, pool, clock, logger } = this.dependencies;
+    const { store, pool, clock } = this.dependencies;
     const pins = store.view
       .list('pin')
       .filter(({ doubt, operation }) => doubt !== undefined && operation === undefined);
@@ -109,11 +109,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
       const resolved = resolveDoubt(store.view, pin, copies.get(pin.id) ?? [], { answeredNodeIds, isComplete });
       return deepEqual(resolved, pin) ? [] : [resolved];
     });
-    await proposeChanges(
-      store,
-      changed.map((pin) => writeOf('pin', pin)),
-      logger,
-    );
+    await this.write(changed);
   }
 
   /** Sweeps the target nodes of recent operations: a hanging engine can create a staging volume after the cleanup. */
@@ -174,7 +170,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
 
   /** Gives an identity to each copy that was adopted, or created after its volume was released. */
   private async identify(engine: NodeEngine, pins: readonly VolumePin[], signal: AbortSignal): Promise<void> {
-    const { store, random, clock, logger } = this.dependencies;
+    const { store, random, clock } = this.dependencies;
     if (pins.length === 0) return;
     const volumes = (await new VolumeNode(engine, signal).list()).filter(({ name }) =>
       pins.some(({ id }) => id === name),
@@ -188,16 +184,12 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
         const retired = stamp && { ...stamp, retiredAtMs: clock.wallTimeMs() };
         return withIdentifiedCopy(pin, retired, { newIdentity: random.objectId(), nowMs: clock.wallTimeMs() });
       });
-    await proposeChanges(
-      store,
-      identified.map((pin) => writeOf('pin', pin)),
-      logger,
-    );
+    await this.write(identified);
   }
 
   /** A former copy that no longer exists loses its record. */
   private async stamp(engine: NodeEngine, records: readonly VolumeCopyRecord[], signal: AbortSignal): Promise<void> {
-    const { store, logger } = this.dependencies;
+    const { store } = this.dependencies;
     if (records.length === 0) return;
     const volumes = new Map((await new VolumeNode(engine, signal).list()).map((one) => [one.name, one]));
     const stamps = records.flatMap((stamp) => {
@@ -216,11 +208,13 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
         kept.map((one) => (isDone(one) ? { ...one, stamped: true } : one)),
       );
     });
-    await proposeChanges(
-      store,
-      changed.map((pin) => writeOf('pin', pin)),
-      logger,
-    );
+    await this.write(changed);
+  }
+
+  /** One pin that cannot be stored must not hold up the other volumes. */
+  private async write(pins: readonly VolumePin[]): Promise<void> {
+    const changes = pins.map((pin) => writeOf('pin', pin));
+    await proposeOrReport(this.dependencies, this.name, changes);
   }
 
   /** The results of the nodes on which the work succeeded. The others are tried again. */
