@@ -114,7 +114,10 @@ export interface VolumePin {
   readonly definition?: VolumeOptions;
   /** The node that the pin last left. Its copy is stale, and tasks that still use it are stopped. */
   readonly formerNodeId?: string;
-  /** The move, backup or restore in progress. */
+  /**
+   * The move, backup or restore in progress. Here and in the history, only the pin of an operation's first volume has
+   * its `volumes`, `parameters`, `notes`, `stopped_container_ids` and `unhealthy`. WatchVolumeOperation returns them.
+   */
   readonly operation?: VolumeOperation;
   readonly history?: VolumeOperationHistory;
   readonly backup?: VolumeBackupStatus;
@@ -184,7 +187,10 @@ export interface DataGap {
 export interface RestoreRecord {
   /** The replaced copies have it as `replaced_by`. */
   readonly operationId: string;
+  /** Empty if there are more than eight. They are then those with the same `operation_id`. */
   readonly volumes: readonly string[];
+  /** Their number, if they are not named. */
+  readonly volumeCount?: number;
   /** False if this volume did not exist before. */
   readonly hadCopy: boolean;
   readonly runs?: RestoreRuns;

@@ -524,7 +524,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   get VolumeCopyRecord() { return {"fields":[{"field":"retiredAtMs","holder":"one","optional":true},{"field":"replacedBy","holder":"one","optional":true},{"field":"gaps","holder":"one","message":"DataGaps","required":false}]} as const; },
   get DataGaps() { return {"fields":[{"field":"items","holder":"list","message":"DataGap","required":false}]} as const; },
   get DataGap() { return {"fields":[{"field":"snapshotId","holder":"one","optional":true}]} as const; },
-  get RestoreRecord() { return {"fields":[{"field":"runs","holder":"one","message":"RestoreRuns","required":false},{"field":"hasLaterAttempt","holder":"one","optional":true},{"field":"nodeLostAtMs","holder":"one","optional":true},{"field":"stack","holder":"one","message":"StackRestoreRecord","required":false}]} as const; },
+  get RestoreRecord() { return {"fields":[{"field":"volumeCount","holder":"one","optional":true},{"field":"runs","holder":"one","message":"RestoreRuns","required":false},{"field":"hasLaterAttempt","holder":"one","optional":true},{"field":"nodeLostAtMs","holder":"one","optional":true},{"field":"stack","holder":"one","message":"StackRestoreRecord","required":false}]} as const; },
   get StackRestoreRecord() { return {"fields":[]} as const; },
   get RestoreRuns() { return {"fields":[{"field":"completed","holder":"list","message":"CompletedRun","required":false},{"field":"restored","holder":"list","message":"CompletedRun","required":false},{"field":"replaced","holder":"list","message":"CompletedRun","required":false}]} as const; },
   get PinDoubt() { return {"fields":[]} as const; },

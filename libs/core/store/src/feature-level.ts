@@ -5,7 +5,8 @@ import type { Cluster } from '@skep/contracts';
  * which a cluster therefore stores only once every member can. The level in use stands in the cluster's object, and
  * the leader raises it (see computeFeatureLevel).
  *
- * 13. `FailingRoutes.probeStatus`.
+ * 13. `FailingRoutes.probeStatus`. Pins with only a summary of their operation, and records of restores that count
+ *     their volumes (`compactPins`).
  */
 export const FEATURE_LEVEL_SUPPORTED = 13;
 

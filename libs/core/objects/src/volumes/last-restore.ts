@@ -15,11 +15,15 @@ export function replacedCopyOf(pin: VolumePin | undefined): VolumeCopyRecord | u
 
 /** The volumes of the pin's latest restore, among all pins. */
 export function restoredTogether(pin: VolumePin, pins: readonly VolumePin[]): readonly VolumePin[] {
+  const { operationId, volumeCount } = pin.lastRestore ?? {};
+  if (volumeCount !== undefined) return pins.filter(({ lastRestore }) => lastRestore?.operationId === operationId);
   const copy = replacedCopyOf(pin);
   const isOfSameSwitch = (one: VolumeCopyRecord): boolean =>
     copy !== undefined && (one.replacedBy === copy.replacedBy || hasReplaced(one, copy));
-  const restore = pin.lastRestore ?? pin.history?.items.find(({ id }) => id === copy?.replacedBy);
-  return pins.filter((other) => restore?.volumes.includes(other.id) ?? copyRecordsOf(other).some(isOfSameSwitch));
+  const { volumes = [] } = pin.lastRestore ?? pin.history?.items.find(({ id }) => id === copy?.replacedBy) ?? {};
+  return pins.filter((one) =>
+    volumes.length > 0 ? volumes.includes(one.id) : copyRecordsOf(one).some(isOfSameSwitch),
+  );
 }
 
 /** A copy's generation is the time at which it became the current one. */

@@ -49,7 +49,9 @@ export function stackRestoreOf(view: StoreView, stack: string | undefined): Volu
   const pins = view.list('pin');
   let restores = STACK_RESTORES.get(pins);
   if (restores === undefined) {
-    const parts = pins.flatMap(({ operation }) => (operation?.kind === 'restore' ? operation : []));
+    const parts = pins.flatMap(({ id, operation }) =>
+      operation?.kind === 'restore' && operation.volumes[0] === id ? operation : [],
+    );
     restores = new Map(parts.flatMap((part) => (part.stack ? [[part.stack.name, part] as const] : [])));
     STACK_RESTORES.set(pins, restores);
   }

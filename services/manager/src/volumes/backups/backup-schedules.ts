@@ -17,11 +17,13 @@ import {
   firstBusyRefusal,
   groupIdOf,
   startOperation,
+  wholeOperation,
   withEndedOperation,
   writePins,
 } from '../local-volumes/operations/operation-records.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { kindOf } from '../local-volumes/operations/phases.ts';
+import { compactPins } from '../local-volumes/operations/pin-writes.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './policies/backup-sets.ts';
 import { type BackupPart, backupPartsOf, savedPinsOf, withBackup } from './policies/stack-volumes.ts';
@@ -97,7 +99,8 @@ function computeSchedules(occasion: Occasion): KeyedPlan {
   }
   // The pins of one operation change together.
   const groups = Map.groupBy(changed.values(), ({ id, operation }) => (operation ? groupIdOf(operation) : id));
-  return { changes: [...groups.values()].map(writePins), ...(requeueAtMs !== undefined && { requeueAtMs }) };
+  const changes = [...groups.values()].map((pins) => compactPins(view, writePins(pins)));
+  return { changes, ...(requeueAtMs !== undefined && { requeueAtMs }) };
 }
 
 function computePolicy({ view }: Pass, pin: VolumePin): Step {
@@ -160,7 +163,7 @@ function computeBackup(pass: Pass, pin: VolumePin, series: Series): Step {
   const { operation: running } = pin;
   const covers = (operation: VolumeOperation): boolean =>
     operation.stack !== undefined || (stack === undefined && set.every(({ id }) => operation.volumes.includes(id)));
-  const isCovered = running !== undefined && kindOf(running) === 'backup' && covers(running);
+  const isCovered = running !== undefined && kindOf(running) === 'backup' && covers(wholeOperation(view, running));
   if (step.kind === 'begin' || isCovered || !set.includes(pin)) return later(handled(pin));
   if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
   const obstacle = set.map((one) => backupObstacleOf(view, one)).find(Boolean);

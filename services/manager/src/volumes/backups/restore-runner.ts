@@ -6,7 +6,7 @@ import { checkHostFolder } from '../local-volumes/checks/host-folder.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
-import { completeInstallation } from '../local-volumes/operations/installation.ts';
+import { completeInstallation, mustFitInstallation } from '../local-volumes/operations/installation.ts';
 import type { OperationGroup, OperationRunner } from '../local-volumes/operations/operation-group.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/operation-state.ts';
@@ -35,16 +35,18 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
         await group.save({ phase: 'stopping' });
       }
       if (group.isIn('stopping')) await stop(group);
-      await completeInstallation(group, (volume, { operation }) => {
-        const { staged, labels } = RESTORE_STATE.read(operation);
-        return staged[operation.volumes.indexOf(volume)] ?? { labels };
-      });
+      await completeInstallation(group, stagedOf);
       await group.each(noteMissingRuns);
       await group.each(removeEmptiedCopies);
     },
     cleanUp: removeScratch,
     conclude: withRestoreResult,
   };
+}
+
+function stagedOf(volume: string, { operation }: OperationRun): StagedVolume {
+  const { staged, labels } = RESTORE_STATE.read(operation);
+  return staged[operation.volumes.indexOf(volume)] ?? { labels };
 }
 
 function withRestoreResult(pin: VolumePin, ended: VolumeOperation): VolumePin {
@@ -123,6 +125,7 @@ async function stop(group: OperationGroup): Promise<void> {
       const mustConverge = lead.context.releases.isHealthy(stack.name) && !group.parts.some(lacksMigration);
       await group.save({ parameters: RESTORE_STATE.write({ mustConverge }) });
     }
+    mustFitInstallation(group, stagedOf);
     await takeStopTurn(group);
   }
   await awaitAllStopped(group);

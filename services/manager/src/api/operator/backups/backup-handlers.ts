@@ -7,6 +7,7 @@ import type { StoreView } from '@skep/store';
 import { resolveNode } from '../../../state/references.ts';
 import { withVerdict } from '../../../volumes/backups/verdicts/verification-status.ts';
 import { volumesWithPolicies } from '../../../volumes/backups/policies/volume-policies.ts';
+import { wholeOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -63,7 +64,9 @@ export function backupHandlers(
       const principal = guard.principalOf(context);
       return {
         snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one)),
-        failures: isInScope(principal, pin?.stack) ? failuresSinceBackup(pin) : [],
+        failures: isInScope(principal, pin?.stack)
+          ? failuresSinceBackup(pin).map((one) => wholeOperation(view, one))
+          : [],
       };
     }),
 

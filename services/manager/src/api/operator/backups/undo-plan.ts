@@ -92,6 +92,9 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
     const wasRestored = (pin.lastRestore ?? pin.backup?.restoredAtMs) !== undefined;
     throw cannotUndo(pin.id, wasRestored ? 'no copy is known to have the data that it replaced' : 'none has succeeded');
   }
+  if (pins.length < (pin.lastRestore?.volumeCount ?? 0)) {
+    throw cannotUndo(pin.id, 'one of its volumes was since removed, or restored again');
+  }
   const findObstacle = (other: VolumePin): string | undefined => {
     const own = replacedCopyOf(other);
     if (own === undefined && other.lastRestore?.hadCopy !== false) return 'has no copy of its former data';

@@ -13,6 +13,7 @@ import {
 } from '@skep/store';
 import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { type ReplicatedStore, ReplicationError } from '../../../state/replicated-store.ts';
+import { compactPins } from '../../../volumes/local-volumes/operations/pin-writes.ts';
 import { fromRefusal, fromReplicationError } from './errors.ts';
 import { PagedView, type PageRequest } from './paging.ts';
 
@@ -127,7 +128,8 @@ export class StoreAccess {
         return planned.result;
       }
       const record = context.review?.prepareRecord();
-      const change = { ...planned.change, actions: [...planned.change.actions, ...(record?.actions ?? [])] };
+      const { preconditions, actions } = compactPins(this.store.view, planned.change);
+      const change = { preconditions, actions: [...actions, ...(record?.actions ?? [])] };
       const outcome = await mapped(this.store.propose(change, { deadlineMs: this.deadlineMs(context) }));
       if (outcome.kind === 'applied') {
         record?.confirm();

@@ -44,7 +44,7 @@ it('starts one move for the volumes that a service mounts together', async () =>
   const { store, move } = cluster({ caller: operator('shop') });
   const { operation } = await move();
   expect(operation).toMatchObject({ volumes: ['db', 'wal'], sourceNodeId: anId('w1'), targetNodeId: anId('w2') });
-  expect(store.view.list('pin').map((pin) => pin.operation)).toEqual([operation, operation]);
+  expect(store.view.list('pin').map((pin) => pin.operation)).toEqual([operation, { ...operation, volumes: [] }]);
   expect((await failureOf(move('w3', 'wal'))).message).toContain('A move of volume "wal" is in progress.');
 });
 

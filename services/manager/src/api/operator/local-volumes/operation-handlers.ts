@@ -7,6 +7,7 @@ import {
   operationsOf,
   partsOf,
   pinsOf,
+  wholeOperation,
   writePins,
 } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { isCancellable, mustFinish } from '../../../volumes/local-volumes/operations/phases.ts';
@@ -68,8 +69,8 @@ export function volumeOperationHandlers(
           const problem = `The ${running.kind} of volume "${name}" is almost done, and can no longer be cancelled.`;
           throw new RpcError('failed-precondition', `${problem} Wait for it.${mustFinish(running) ? LOST_NODE : ''}`);
         }
-        const operation = { ...running, cancelRequested: true };
-        const change = writePins(pinsOf(view, running).map((pin) => ({ ...pin, operation })));
+        const operation = { ...wholeOperation(view, running), cancelRequested: true };
+        const change = writePins(pinsOf(view, operation).map((pin) => ({ ...pin, operation })));
         return { kind: 'change', change, result: () => ({ operation: joinParts(partsOf(view, operation)) }) };
       }),
   };

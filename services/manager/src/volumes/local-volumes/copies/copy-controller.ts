@@ -170,7 +170,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
 
   /** Gives an identity to each copy that was adopted, or created after its volume was released. */
   private async identify(engine: NodeEngine, pins: readonly VolumePin[], signal: AbortSignal): Promise<void> {
-    const { store, random, clock } = this.dependencies;
+    const { random, clock } = this.dependencies;
     if (pins.length === 0) return;
     const volumes = (await new VolumeNode(engine, signal).list()).filter(({ name }) =>
       pins.some(({ id }) => id === name),

@@ -3,11 +3,11 @@ import { measureVolumes, withFreeSpace } from '../checks/free-space.ts';
 import { secureImages } from '../checks/service-images.ts';
 import { identifyCopies } from '../copies/identify.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
-import { completeInstallation } from '../operations/installation.ts';
+import { completeInstallation, mustFitInstallation } from '../operations/installation.ts';
 import { startOperation } from '../operations/operation-records.ts';
 import type { OperationGroup, OperationRunner } from '../operations/operation-group.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
-import { type Labels, MOVE_STATE } from '../operations/operation-state.ts';
+import { type Labels, MOVE_STATE, type StagedVolume } from '../operations/operation-state.ts';
 import { isInPhase } from '../operations/phases.ts';
 import { createStaging } from '../operations/staging.ts';
 import { takeStopTurn } from '../operations/stop-turn.ts';
@@ -33,8 +33,7 @@ export class MoveRunner implements OperationRunner {
     const { lead: run } = group;
     if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) await this.prepare(run);
     if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(group);
-    const { labels } = MOVE_STATE.read(run.operation);
-    await completeInstallation(group, (volume) => ({ labels: labels[run.operation.volumes.indexOf(volume)] ?? {} }));
+    await completeInstallation(group, stagedOf);
     await run.save({ notes: oldCopyNotes(run) });
   }
 
@@ -86,6 +85,7 @@ export class MoveRunner implements OperationRunner {
     refuseChangedCluster(run);
     if (!run.operation.stopsUsers) {
       await checkStoppable(run, 'refuse');
+      mustFitInstallation(group, stagedOf);
       await takeStopTurn(group);
     }
     await awaitStopped(run, 'refuse');
@@ -117,6 +117,10 @@ export class MoveRunner implements OperationRunner {
 }
 
 /** Without a mark, as after an interrupted first pass, every file counts as changed. */
+function stagedOf(volume: string, { operation }: OperationRun): StagedVolume {
+  return { labels: MOVE_STATE.read(operation).labels[operation.volumes.indexOf(volume)] ?? {} };
+}
+
 function markOf({ operation }: OperationRun): number {
   return MOVE_STATE.read(operation).mark;
 }

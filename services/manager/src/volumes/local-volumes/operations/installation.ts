@@ -17,6 +17,7 @@ import { OperationFailure } from '../operation-errors.ts';
 import type { OperationGroup } from './operation-group.ts';
 import type { OperationRun } from './operation-run.ts';
 import { INSTALLATION_STATE, type Placement, type StagedVolume } from './operation-state.ts';
+import { mustFit } from './pin-writes.ts';
 import { revert } from './reversal.ts';
 import { judgeInstallation } from './service-verdict.ts';
 import { asideNameOf, checkInstallation, installStaging, isReturnMove, stagedNameOf } from './staging.ts';
@@ -25,6 +26,7 @@ import { resumeUsers, unstoppedNotes } from './volume-users.ts';
 /** How long to wait for the stamps, which are written in the background. It is enough for a node that answers. */
 const STAMP_WAIT_MS_MAX = 10_000;
 const GAPS_MAX = 5;
+const DIGEST_ROOM = '0'.repeat(64);
 
 type StagedOf = (volume: string, part: OperationRun) => StagedVolume;
 
@@ -49,6 +51,17 @@ export async function completeInstallation(group: OperationGroup, staged: Staged
   );
 }
 
+/** Fails if the switch of the pins, which is the largest change, could not be stored. It comes before the stop. */
+export function mustFitInstallation(group: OperationGroup, staged: StagedOf): void {
+  const largest = ({ operation: { volumes } }: OperationRun): Swap => ({
+    setAside: volumes,
+    empty: volumes,
+    rejoined: [],
+  });
+  const stack = group.stack && { id: group.stack.id, volumeCount: 0, revision: 0, revisionDigest: DIGEST_ROOM };
+  mustFit(group.lead.view, group.pinsWith(...switchOf(largest, staged, stack)));
+}
+
 /** A stack gets its revision between the swap and the switch of its pins, while none of its tasks runs. */
 async function install(group: OperationGroup, staged: StagedOf): Promise<void> {
   const { lead, stack } = group;
@@ -58,11 +71,11 @@ async function install(group: OperationGroup, staged: StagedOf): Promise<void> {
     const { setAside, empty, rejoined } = swaps?.get(run) ?? INSTALLATION_STATE.read(run.operation);
     return { setAside, empty, rejoined };
   };
-  if (stack === undefined || release === undefined) return switchPins(group, swapOf, staged, undefined);
+  if (stack === undefined || release === undefined) return group.save(...switchOf(swapOf, staged, undefined));
   await group.save((run) => ({ phase: 'releasing', parameters: INSTALLATION_STATE.write(swapOf(run)) }));
   const former = await lead.context.releases.restore(stack, release, lead.signal);
   const record = { revision: former.number, revisionDigest: revisionDigestOf(former) };
-  await switchPins(group, swapOf, staged, { id: stack.id, volumeCount: group.volumes.length, ...record });
+  await group.save(...switchOf(swapOf, staged, { id: stack.id, volumeCount: group.volumes.length, ...record }));
 }
 
 async function swap(group: OperationGroup, staged: StagedOf): Promise<ReadonlyMap<OperationRun, Swap>> {
@@ -84,14 +97,13 @@ async function swap(group: OperationGroup, staged: StagedOf): Promise<ReadonlyMa
   return new Map(swaps);
 }
 
-/** In one transaction, pins the volumes to their target nodes and lets their users start. */
-async function switchPins(
-  group: OperationGroup,
+/** What is saved, in one transaction, to pin the volumes to their target nodes and let their users start. */
+function switchOf(
   swapOf: (run: OperationRun) => Swap,
   staged: StagedOf,
   stack: StackRestoreRecord | undefined,
-): Promise<void> {
-  await group.save(
+): Parameters<OperationGroup['save']> {
+  return [
     (run) => {
       const { setAside, empty } = swapOf(run);
       const before = run.operation.volumes.map((name) => placementOf(run.view.get('pin', name)));
@@ -102,7 +114,7 @@ async function switchPins(
       };
     },
     (pin, run) => switchedPin(run, pin, { ...swapOf(run), staged: staged(pin.id, run), stack }),
-  );
+  ];
 }
 
 function placementOf(pin: VolumePin | undefined): Placement {

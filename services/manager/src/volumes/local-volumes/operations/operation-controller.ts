@@ -3,7 +3,7 @@ import { messageOf, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
-import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
+import { ChangeTooLarge } from '../../../state/reconcile/propose-changes.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
@@ -13,13 +13,14 @@ import {
   type OperationResult,
   partsOf,
   pinsOf,
+  wholeOperation,
   withCleanedOperation,
   withEndedOperation,
-  writePins,
 } from './operation-records.ts';
 import { Cancellation, OperationRun } from './operation-run.ts';
 import { STOP_STATE } from './operation-state.ts';
 import { isInPhase, kindOf, rulesOf } from './phases.ts';
+import { proposePins } from './pin-writes.ts';
 import { maybeBeginReversal, withAbandonedSwap } from './reversal.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
@@ -30,6 +31,7 @@ const IDLE_TURN_MS_MAX = 30_000;
 const IDLE_POLL_MS = 1_000;
 const CLEANUP_RETRY_MS = 5_000;
 const UNRECORDED_CLEANUPS_MAX = 120;
+const UNSTORED_ERROR = 'Its error is too long to be stored. See "volume-operation-ended" in the log of the leader.';
 
 type RunFactory = (operation: VolumeOperation, signal: AbortSignal) => OperationRun;
 
@@ -61,8 +63,9 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
   }
 
   protected async runJob(key: string, signal: AbortSignal): Promise<number | undefined> {
-    const operation = this.listWork().find((one) => keyOf(one) === key);
-    if (operation === undefined) return undefined;
+    const found = this.listWork().find((one) => keyOf(one) === key);
+    if (found === undefined) return undefined;
+    const operation = wholeOperation(this.dependencies.store.view, found);
     await (operation.state === 'running' ? this.complete(operation, signal) : this.cleanUp(operation, signal));
     return 0;
   }
@@ -79,7 +82,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
   }
 
   private async complete(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
-    const { store, clock, logger, progress } = this.dependencies;
+    const { store, logger, progress } = this.dependencies;
     const parts = partsOf(store.view, operation);
     const createGroup = (): OperationGroup => new OperationGroup(parts.map((part) => this.createRun(part, leading)));
     try {
@@ -87,20 +90,30 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       const result = await this.perform(attempt, leading);
       if (leading.aborted || pinsOf(store.view, operation).length === 0) return;
       if (result.state !== 'succeeded' && (await maybeBeginReversal(createGroup(), result.error))) return;
-      const end = (run: OperationRun, pin: VolumePin): VolumePin => {
-        const { error, unhealthy, quoted } = run.withQuotes({ ...run.operation, ...result });
-        const stored = { ...result, error, ...(unhealthy !== undefined && { unhealthy }), ...(quoted && { quoted }) };
-        const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), stored, clock.wallTimeMs());
-        return this.runner.conclude?.(ended, mustExist(ended.history?.items[0], 'the ended operation')) ?? ended;
-      };
-      await proposeUntilApplied(this.dependencies, leading, () =>
-        writePins(attempt.parts.flatMap((run) => run.pins.map((pin) => end(run, pin)))),
-      );
+      await this.recordEnd(attempt, result, leading).catch((error: unknown) => {
+        if (!(error instanceof ChangeTooLarge) || result.error === '') throw error;
+        // Every pin repeats the error, and the users stay stopped until the end is stored.
+        return this.recordEnd(attempt, { ...result, error: UNSTORED_ERROR }, leading);
+      });
       const facts = { kind: this.runner.kind, volumes: attempt.volumes, ...result };
       logger[result.state === 'failed' ? 'warn' : 'info']('volume-operation-ended', facts);
     } finally {
       for (const { id } of parts) progress.forget(id);
     }
+  }
+
+  private recordEnd({ parts }: OperationGroup, result: OperationResult, leading: AbortSignal): Promise<void> {
+    const { clock } = this.dependencies;
+    return proposePins(this.dependencies, leading, () =>
+      parts.flatMap((run) => {
+        const { error, unhealthy, quoted } = run.withQuotes({ ...run.operation, ...result });
+        const stored = { ...result, error, ...(unhealthy !== undefined && { unhealthy }), ...(quoted && { quoted }) };
+        return run.pins.map((pin) => {
+          const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), stored, clock.wallTimeMs());
+          return this.runner.conclude?.(ended, mustExist(ended.history?.items[0], 'the ended operation')) ?? ended;
+        });
+      }),
+    );
   }
 
   private async perform(group: OperationGroup, leading: AbortSignal): Promise<OperationResult> {
@@ -144,9 +157,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       // A pin makes this job run again later. If the volume has been removed, only this call knows of the leftovers.
       if (pins().length > 0 || leading.aborted || attempt === UNRECORDED_CLEANUPS_MAX) return;
     }
-    await proposeUntilApplied(this.dependencies, leading, () =>
-      pins().length === 0 ? undefined : writePins(pins().map((pin) => withCleanedOperation(pin, operation.id))),
-    );
+    await proposePins(this.dependencies, leading, () => pins().map((pin) => withCleanedOperation(pin, operation.id)));
   }
 }
 

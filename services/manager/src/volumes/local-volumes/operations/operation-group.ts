@@ -1,10 +1,12 @@
 import { mustExist } from '@skep/base';
 import type { StackOperation, VolumeOperation, VolumePin } from '@skep/contracts';
-import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { isInterruption } from '../operation-errors.ts';
-import { writePins } from './operation-records.ts';
 import { Cancellation, type OperationRun, type OperationUpdate } from './operation-run.ts';
 import { isInPhase, type OperationKind, type Phase, rulesOf } from './phases.ts';
+import { mustFit, proposePins } from './pin-writes.ts';
+
+type PartUpdate = OperationUpdate | ((part: OperationRun) => OperationUpdate);
+type PinChange = (pin: VolumePin, part: OperationRun) => VolumePin;
 
 /** What one kind of operation does. */
 export interface OperationRunner {
@@ -82,13 +84,23 @@ export class OperationGroup {
     return Promise.all(attempts);
   }
 
-  /** Like OperationRun.save, for all parts in one transaction. */
-  async save(
-    update: OperationUpdate | ((part: OperationRun) => OperationUpdate),
-    change?: (pin: VolumePin, part: OperationRun) => VolumePin,
-  ): Promise<void> {
-    const pinsOf = (part: OperationRun): readonly VolumePin[] =>
-      part.pinsWith(typeof update === 'function' ? update(part) : update, change && ((pin) => change(pin, part)));
-    await proposeUntilApplied(this.lead.context, this.lead.signal, () => writePins(this.parts.flatMap(pinsOf)));
+  /** Like OperationRun.save, for all parts in one transaction. It interrupts no users unless it could also end. */
+  async save(update: PartUpdate, change?: PinChange): Promise<void> {
+    const { context, signal } = this.lead;
+    const isHolding = this.parts.some((part) => updateFor(part, update).holdsUsers === true);
+    await proposePins(context, signal, () => {
+      const pins = this.pinsWith(update, change);
+      if (isHolding) mustFit(context.store.view, pins);
+      return pins;
+    });
   }
+
+  /** The pins that `save` would store. */
+  pinsWith(update: PartUpdate, change?: PinChange): readonly VolumePin[] {
+    return this.parts.flatMap((part) => part.pinsWith(updateFor(part, update), change && ((pin) => change(pin, part))));
+  }
+}
+
+function updateFor(part: OperationRun, update: PartUpdate): OperationUpdate {
+  return typeof update === 'function' ? update(part) : update;
 }

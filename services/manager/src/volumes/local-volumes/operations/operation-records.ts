@@ -1,5 +1,6 @@
 import { compareText, mustExist } from '@skep/base';
 import type { StackOperation, VolumeOperation, VolumePin } from '@skep/contracts';
+import { deepEqual } from '@skep/objects';
 import { type Change, type StoreView, writeOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { kindOf, type OperationKind, type Phase, rankOf } from './phases.ts';
@@ -79,6 +80,18 @@ export function operationsOf(pin: VolumePin | undefined): readonly VolumeOperati
   return [...(pin?.operation === undefined ? [] : [pin.operation]), ...(pin?.history?.items ?? [])];
 }
 
+/**
+ * The whole record of which a pin may have only a summary (see `compactPins`). If the first volume has been removed, or
+ * has forgotten the operation, only the summary is left, with the volumes that still have it.
+ */
+export function wholeOperation(view: StoreView, operation: VolumeOperation): VolumeOperation {
+  if (!deepEqual(operation.volumes, [])) return operation;
+  const isSame = ({ id }: VolumeOperation): boolean => id === operation.id;
+  const pins = view.list('pin').filter((pin) => operationsOf(pin).some(isSame));
+  const whole = pins.flatMap(operationsOf).find((one) => isSame(one) && one.volumes.length > 0);
+  return whole ?? { ...operation, volumes: pins.map(({ id }) => id).sort(compareText) };
+}
+
 /** What identifies a part of a stack's operation. Helpers and staging volumes are named after its own ID. */
 export function partOf(stack: StackOperation, index: number): Pick<OperationRequest, 'id' | 'stack'> {
   return { id: `${stack.id}p${index}`, stack };
@@ -91,12 +104,16 @@ export function groupIdOf({ id, stack }: VolumeOperation): string {
 
 /** All parts of the operation, ordered by their first volumes. */
 export function partsOf(view: StoreView, operation: VolumeOperation): readonly VolumeOperation[] {
-  if (operation.stack === undefined) return [operation];
+  if (operation.stack === undefined) return [wholeOperation(view, operation)];
   const parts = view
     .list('pin')
     .flatMap((pin) => operationsOf(pin).find((one) => one.stack?.id === operation.stack?.id) ?? []);
-  const distinct = new Map([...parts, operation].map((part) => [part.id, part]));
-  return [...distinct.values()].sort((a, b) => compareText(a.volumes[0] ?? '', b.volumes[0] ?? ''));
+  // A whole record comes after its summaries, and so replaces them.
+  const records = [...parts, operation].sort((a, b) => a.volumes.length - b.volumes.length);
+  const distinct = new Map(records.map((part) => [part.id, part]));
+  return [...distinct.values()]
+    .map((part) => wholeOperation(view, part))
+    .sort((a, b) => compareText(a.volumes[0] ?? '', b.volumes[0] ?? ''));
 }
 
 /** The parts as the one operation that users see. It is in the phase of the slowest. */

@@ -3,12 +3,12 @@ import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helper-containers';
 import { servicesMounting } from '@skep/scheduling';
-import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
-import { operationsOf, pinsOf, writePins } from './operation-records.ts';
+import { operationsOf, pinsOf } from './operation-records.ts';
 import { holdsUsersSinceMs, nodesNeededBy, type Phase, rulesOf } from './phases.ts';
+import { proposePins } from './pin-writes.ts';
 import type { EncodedState } from './state-codec.ts';
 
 const BARRIER_DEADLINE_MS = 10_000;
@@ -61,11 +61,12 @@ export class OperationRun {
     return this.operationIn(this.view);
   }
 
-  /** The pins that have the operation in progress. Throws OperationFailure if there are none. */
+  /** The pins that have the operation in progress, each with all of it. Throws OperationFailure if there are none. */
   get pins(): readonly VolumePin[] {
     const pins = pinsOf(this.view, this.initial);
     if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
-    return pins;
+    const { operation } = this;
+    return pins.map((pin) => ({ ...pin, operation }));
   }
 
   /** The view and the operation with their times on the context's timeline. They are for reading only. */
@@ -177,7 +178,7 @@ export class OperationRun {
 
   /** Stores the update in all of the operation's pins, in one transaction with `change`. */
   async save(update: OperationUpdate, change?: (pin: VolumePin) => VolumePin): Promise<void> {
-    await proposeUntilApplied(this.context, this.signal, () => writePins(this.pinsWith(update, change)));
+    await proposePins(this.context, this.signal, () => this.pinsWith(update, change));
   }
 
   /** The pins that `save` is about to store. */
@@ -193,7 +194,7 @@ export class OperationRun {
 
   /** Changes the pins that have the operation in progress, in one transaction. */
   async updatePins(change: (pin: VolumePin) => VolumePin): Promise<void> {
-    await proposeUntilApplied(this.context, this.signal, () => writePins(this.pins.map(change)));
+    await proposePins(this.context, this.signal, () => this.pins.map(change));
   }
 
   /** Polls until the condition holds. False if it still does not after `limitMs`. */
@@ -210,8 +211,8 @@ export class OperationRun {
 
   private operationIn(view: StoreView): VolumeOperation {
     const { id, volumes } = this.initial;
-    const stored = volumes.flatMap((name) => operationsOf(view.get('pin', name)));
-    return stored.find((one) => one.id === id) ?? this.initial;
+    const stored = operationsOf(view.get('pin', volumes[0] ?? ''));
+    return stored.find((one) => one.id === id && one.volumes.length > 0) ?? this.initial;
   }
 
   private updated({ holdsUsers: given, ...update }: OperationUpdate, nowMs: number): VolumeOperation {
