@@ -1,7 +1,7 @@
 import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, stackOfSpec, TASK_ID_LABEL } from '@skep/objects';
-import { stackRestoreOf } from '@skep/orchestration';
+import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { restoresRestarting } from '@skep/orchestration';
 import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
 import type { HelperSpec } from '@skep/helper-containers';
 import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
@@ -113,7 +113,7 @@ export class VolumeWorld {
   readonly target: FakeVolumeEngine = new FakeVolumeEngine(this, 'target');
   onStep = (): void => undefined;
   /** Whether a task comes up on a node with this data in its first volume. */
-  worksWith = (_data: string | undefined, _node: string): boolean => true;
+  worksWith = (_data: string | undefined, _node: string, _service: string): boolean => true;
   /** Only the operations of a stack need them. */
   releases: Partial<StackReleases> = {};
   private readonly runners: readonly OperationRunner[];
@@ -264,7 +264,8 @@ export class VolumeWorld {
     }
   }
 
-  private reconcile({ id: serviceId, spec }: Service): void {
+  private reconcile(service: Service): void {
+    const { id: serviceId, spec } = service;
     const { view } = this.store;
     const nowMs = this.clock.wallTimeMs();
     const tasks = view.tasksOfService(serviceId);
@@ -272,7 +273,7 @@ export class VolumeWorld {
     const task = { ...aTask(named), spec: spec.task };
     const names = localVolumesOf(task).map(({ name }) => name);
     const pins = names.flatMap((name) => view.get('pin', name) ?? []);
-    const operations = [stackRestoreOf(view, stackOfSpec(spec)), ...pins.map(({ operation }) => operation)];
+    const operations = [...restoresRestarting(view, service), ...pins.map(({ operation }) => operation)];
     const isHeld = operations.some((operation) => operation?.stopsUsers);
     const live = tasks.find(({ status }) => !isTerminal(status.state));
     const engine = this.engine(live?.nodeId ?? pins[0]?.nodeId ?? this.operation?.targetNodeId ?? '');
@@ -289,7 +290,7 @@ export class VolumeWorld {
       this.put('task', { ...task, desiredState: 'shutdown', status: { ...task.status, state: 'shutdown' } } as Task);
     if (live !== undefined || isHeld || !mayRestart || isBackingOff) return;
     const [volume = ''] = names;
-    const isRunning = this.worksWith(engine.volumes.get(volume), engine.name);
+    const isRunning = this.worksWith(engine.volumes.get(volume), engine.name, spec.annotations.name);
     engine.containers.push({ Id: task.id, volume, Labels: { [TASK_ID_LABEL]: task.id }, isRunning });
     const outcome = isRunning ? { state: 'running' } : { state: 'failed', error: 'it crashed' };
     const status = { ...task.status, ...outcome, timestampMs: nowMs, container: { containerId: task.id } };

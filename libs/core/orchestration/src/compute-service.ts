@@ -1,5 +1,5 @@
 import { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from '@skep/base';
-import { isJob, isTerminal, stackOfSpec } from '@skep/objects';
+import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeDependencyHold } from './dependencies/dependency.ts';
 import { computeRestoreHold } from './dependencies/restore-hold.ts';
@@ -22,7 +22,7 @@ import { computeInterruptions } from './node-loss/interrupted-run.ts';
 import { stepUpdate } from './updates/update.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 import type { AnswerSource } from './verdicts/observed-answers.ts';
-import { stackRestoreOf } from './volumes/pinned-volumes.ts';
+import { restoresRestarting } from './volumes/pinned-volumes.ts';
 import { computeStoppedService } from './volumes/stack-restore.ts';
 
 /** What only the leader knows. Without `answers`, an update is judged by its tasks alone. */
@@ -65,7 +65,8 @@ export function* computeServiceInSteps(
   const service = view.get('service', serviceId);
   const moment = new Moment(now, leader.timeline);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, moment);
-  if (stackRestoreOf(view, stackOfSpec(service.spec))?.stopsUsers) return computeStoppedService(view, service);
+  if (restoresRestarting(view, service).some(({ stopsUsers }) => stopsUsers))
+    return computeStoppedService(view, service);
   const { timeline } = moment;
   const dependencyHold =
     computeRestoreHold(view, service) ?? computeDependencyHold(timeline.convertView(view), timeline.convert(service));

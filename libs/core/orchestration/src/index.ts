@@ -82,7 +82,14 @@ export { withSkippedRun } from './dependencies/skip-run.ts';
 export { runningMigrationOf, runningTaskOf, stoppedMigrationWarning, stopsRun } from './dependencies/migrations.ts';
 export { wasStoppedOutside } from './slots/restart.ts';
 export { STOPPED_OUTSIDE, withoutDoubtfulCompletion, withoutRerunAdvice } from './node-loss/interrupted-run.ts';
-export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
+export {
+  findAbsentPeer,
+  judgeMember,
+  type Member,
+  type MemberVerdict,
+  membersAmong,
+  membersOf,
+} from './volumes/volume-members.ts';
 export { isOnDownNode, isSkipped, isUp, ServiceContext, wasInterrupted } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export {
@@ -107,5 +114,10 @@ export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, mostlyFail, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';
-export { awaitsRestoredStack, stackRestoreOf } from './volumes/pinned-volumes.ts';
 export { describePhase, latestUpgradeOf, operationsOfStack, runningOperationOf } from './stack-operations.ts';
+export {
+  awaitsRestoredStack,
+  restoresRestarting,
+  servicesRestartedBy,
+  stackRestoreOf,
+} from './volumes/pinned-volumes.ts';

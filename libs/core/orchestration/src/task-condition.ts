@@ -17,7 +17,6 @@ import {
   routesOf,
   runsOnce,
   sameApartFromPlacement,
-  stackOfSpec,
 } from '@skep/objects';
 import { bindingHostDataOf, VolumeNeeds } from '@skep/scheduling';
 import { RouteReadiness, type StoreView } from '@skep/store';
@@ -34,7 +33,7 @@ import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './updates/service-versions.ts';
 import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
-import { awaitsRestoredStack, pinnedVolumeReason, stackRestoreOf } from './volumes/pinned-volumes.ts';
+import { awaitsRestoredServices, pinnedVolumeReason, restoresRestarting } from './volumes/pinned-volumes.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 export const DRAINED = 'its node is drained';
@@ -182,10 +181,9 @@ export class ServiceContext extends Moment {
     return this.hasStarted && !this.awaitsRerun && !this.startsAfresh ? undefined : this.dependencyHold;
   }
 
-  /** Whether a restore starts the whole stack again. As in a first deploy, each task then awaits its dependencies. */
+  /** Whether a restore starts the whole service again. As in a first deploy, each task then awaits its dependencies. */
   get startsAfresh(): boolean {
-    const restore = stackRestoreOf(this.view, stackOfSpec(this.service.spec));
-    return restore !== undefined && awaitsRestoredStack(restore);
+    return restoresRestarting(this.view, this.service).some(awaitsRestoredServices);
   }
 
   /** Whether an old spec has run to completion, and the current one has not started. New slots repeat no old work. */

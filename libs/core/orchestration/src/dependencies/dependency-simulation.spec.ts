@@ -158,3 +158,36 @@ describe("a dependent service's backoff", () => {
     expect(restarts()).toBe(7);
   });
 });
+
+it("restarts what depends on a restored volume's service, in order, and repeats no migration", () => {
+  const world = new ServiceWorld(1, 1);
+  const add = (name, task, service, condition) => {
+    const dependsOn = { services: service ? [{ service, condition }] : [] };
+    return world.addService({ id: anId(name), spec: { annotations: { name }, task, dependsOn } });
+  };
+  const db = add('db', { container: { mounts: [{ type: 'volume', source: 'rows', target: '/rows' }] } });
+  const migrate = add('migrate', { restart: { condition: 'none' } }, 'db', 'healthy');
+  const web = add('web', {}, 'migrate', 'completed');
+  const cache = add('cache', {}, 'db', 'healthy');
+  const other = add('other', {});
+  world.run(20);
+  end(world, migrate, 'complete');
+  world.run(20);
+  const [{ nodeId }] = world.running(db);
+  const restore = (action, phase, stopsUsers) => {
+    const operation = { kind: 'restore', volumes: ['rows'], targetNodeId: nodeId, phase, stopsUsers };
+    world.apply([{ action, kind: 'pin', object: { id: 'rows', nodeId, operation } }]);
+  };
+  const countRunning = () => [db, web, cache, other].map((id) => world.running(id).length);
+  expect(countRunning()).toEqual([1, 1, 1, 1]);
+
+  restore('create', 'stopping', true);
+  world.run(20);
+  expect([web, cache, other].map((id) => world.running(id).length)).toEqual([0, 0, 1]);
+  restore('update', 'starting', false);
+  world.orchestrate();
+  expect(world.tasks(cache).map(({ holdReason }) => holdReason)).toContainEqual(expect.stringContaining('db'));
+  world.run(20);
+  expect(countRunning()).toEqual([1, 1, 1, 1]);
+  expect([migrate, other].map((id) => world.tasks(id).length)).toEqual([1, 1]);
+});

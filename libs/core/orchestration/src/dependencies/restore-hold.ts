@@ -7,7 +7,7 @@ import { isOneShot } from './completion.ts';
 import { holdReason } from '../hold.ts';
 import { dependenciesOf } from './dependency.ts';
 import { oneShotServicesOf } from './included-runs.ts';
-import { awaitsRestoredStack } from '../volumes/pinned-volumes.ts';
+import { awaitsRestoredStack, servicesRestartedBy } from '../volumes/pinned-volumes.ts';
 
 export function computeRestoreHold(view: StoreView, service: Service): string | undefined {
   const pin = findAwaitedRestore(view, service);
@@ -18,11 +18,8 @@ export function computeRestoreHold(view: StoreView, service: Service): string | 
 export function servicesHeldByPin(view: StoreView, event: EventOf<'pin'>): readonly string[] {
   const pins = event.action === 'updated' ? [event.object, event.previous] : [event.object];
   if (pins.every(({ operation }) => operation?.kind !== 'restore')) return [];
-  const { stack } = event.object;
-  const services = pins.some(({ operation }) => operation?.stack)
-    ? view.list('service').filter(({ spec }) => stackOfSpec(spec) === stack)
-    : oneShotServicesOf(view, stack);
-  return services.map(({ id }) => id);
+  const restarted = pins.flatMap(({ operation }) => (operation ? servicesRestartedBy(view, operation) : []));
+  return [...oneShotServicesOf(view, event.object.stack), ...restarted].map(({ id }) => id);
 }
 
 /** A volume of the service's stack whose restore must end before the service's next run. */

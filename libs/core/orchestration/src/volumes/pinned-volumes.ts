@@ -1,5 +1,14 @@
-import type { Task, VolumeOperation, VolumePin } from '@skep/contracts';
-import { compareTaskStates, isTerminal, localVolumesOf } from '@skep/objects';
+import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
+import {
+  compareTaskStates,
+  endsByItself,
+  isOneOff,
+  isTerminal,
+  localVolumesOf,
+  OPERATION_LABEL,
+  resolveDependencies,
+  stackOfSpec,
+} from '@skep/objects';
 import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
 import type { EventOf, StoreView } from '@skep/store';
 
@@ -41,24 +50,59 @@ export function pinsOf(view: StoreView, task: Task): readonly VolumePin[] {
 }
 
 /** A cache keyed by the store's list of pins, which stays the same array until a pin changes. */
-const STACK_RESTORES = new WeakMap<readonly VolumePin[], ReadonlyMap<string, VolumeOperation>>();
+const RESTORES = new WeakMap<readonly VolumePin[], readonly VolumeOperation[]>();
+
+/** The restores in progress, each from the pin that has its whole record. */
+function restoresIn(view: StoreView): readonly VolumeOperation[] {
+  const pins = view.list('pin');
+  const restores =
+    RESTORES.get(pins) ??
+    pins.flatMap(({ id, operation }) =>
+      operation?.kind === 'restore' && operation.volumes[0] === id ? operation : [],
+    );
+  RESTORES.set(pins, restores);
+  return restores;
+}
 
 /** A part of the stack's restore that is in progress. The parts stop and resume the stack together. */
 export function stackRestoreOf(view: StoreView, stack: string | undefined): VolumeOperation | undefined {
-  if (stack === undefined) return undefined;
-  const pins = view.list('pin');
-  let restores = STACK_RESTORES.get(pins);
-  if (restores === undefined) {
-    const parts = pins.flatMap(({ id, operation }) =>
-      operation?.kind === 'restore' && operation.volumes[0] === id ? operation : [],
-    );
-    restores = new Map(parts.flatMap((part) => (part.stack ? [[part.stack.name, part] as const] : [])));
-    STACK_RESTORES.set(pins, restores);
-  }
-  return restores.get(stack);
+  return stack === undefined ? undefined : restoresIn(view).find((part) => part.stack?.name === stack);
 }
 
-/** Whether it is a stack's restore that has let the services start, and only waits for them. */
-export function awaitsRestoredStack({ kind, stack, phase }: VolumeOperation): boolean {
-  return kind === 'restore' && stack !== undefined && (phase === 'starting' || phase === 'reverted');
+/** The restores in progress that stop all tasks of the service, whichever volumes they mount. */
+export function restoresRestarting(view: StoreView, service: Service): readonly VolumeOperation[] {
+  return restoresIn(view).filter((restore) => {
+    if (restore.stack) return restore.stack.name === stackOfSpec(service.spec);
+    const hasDependencies = resolveDependencies(service.spec).length > 0;
+    return hasDependencies && servicesRestartedBy(view, restore).some(({ id }) => id === service.id);
+  });
+}
+
+/**
+ * A stack's restore restarts the whole stack. That of a volume restarts what depends on the volume's services, directly
+ * or indirectly, since a program may migrate or cache the data when it starts. It leaves out work that ends by itself.
+ */
+export function servicesRestartedBy(view: StoreView, { kind, stack, volumes }: VolumeOperation): readonly Service[] {
+  if (kind !== 'restore') return [];
+  const services = view.list('service');
+  if (stack) return services.filter(({ spec }) => stackOfSpec(spec) === stack.name);
+  const users = new Set(volumes.flatMap((name) => servicesMounting(view, name)).map(({ service }) => service));
+  const reached = new Set(users);
+  for (const { spec } of reached) {
+    for (const one of services) {
+      if (resolveDependencies(one.spec).some(({ service }) => service === spec.annotations.name)) reached.add(one);
+    }
+  }
+  const isLasting = (one: Service): boolean =>
+    !endsByItself(one, services) && !isOneOff(one) && !(OPERATION_LABEL in one.spec.annotations.labels);
+  return [...reached].filter((one) => !users.has(one) && isLasting(one));
+}
+
+/** Whether it is a restore that has let the services start, and only waits for them. */
+export function awaitsRestoredServices({ kind, phase }: VolumeOperation): boolean {
+  return kind === 'restore' && (phase === 'starting' || phase === 'reverted');
+}
+
+export function awaitsRestoredStack(operation: VolumeOperation): boolean {
+  return operation.stack !== undefined && awaitsRestoredServices(operation);
 }

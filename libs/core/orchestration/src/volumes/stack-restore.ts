@@ -1,4 +1,4 @@
-// A stack's restore stops all of its tasks, so that no version of the code meets another version's data.
+// A restore stops its stack, or the services that depend on its volumes, so that no program keeps running on other data.
 import type { Service } from '@skep/contracts';
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -13,7 +13,7 @@ export function computeStoppedService(view: StoreView, { id, spec }: Service): S
     // A job's run takes note of its ended tasks afterwards.
     if (isOrderedToStop(task) || isUnresolved(view, task) || (isJob(spec.mode) && isTerminal(task.status.state)))
       continue;
-    plan.add(new ChangeDraft().stop(task, 'its stack is being restored'));
+    plan.add(new ChangeDraft().stop(task, 'the data that it needs is being restored'));
   }
   return plan.build();
 }

@@ -21,7 +21,7 @@ const IDLE_MS_MAX = 2 * 60_000;
 const START_MS_MAX = 30 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 
-/** A slot of a service that mounts a volume, as it was before its task was stopped. */
+/** A slot of a service that an operation interrupts, as it was before its task was stopped. */
 export interface Member {
   readonly serviceId: string;
   readonly slot: number;
@@ -38,14 +38,23 @@ export type MemberVerdict =
 export function membersOf(view: StoreView, volumes: readonly string[]): readonly Member[] {
   const uses = volumes.flatMap((name) => servicesMounting(view, name));
   const following = uses.filter(({ service: { spec }, mount }) => pinningOf(spec, mount) !== 'ignores');
-  return [...new Set(following.map(({ service }) => service))].flatMap((service) => {
+  const isMounted = (task: Task): boolean => localVolumesOf(task).some(({ name }) => volumes.includes(name));
+  return membersAmong(view, [...new Set(following.map(({ service }) => service))], isMounted);
+}
+
+/** The slots of the services that are meant to keep running, if their newest task is included. */
+export function membersAmong(
+  view: StoreView,
+  services: readonly Service[],
+  isIncluded: (task: Task) => boolean = () => true,
+): readonly Member[] {
+  return services.flatMap((service) => {
     // A migration that has failed, or that a rollback has skipped, does not start again after the operation either.
     const hasEnded = hasCompleted(view, service) || (isAwaitedToComplete(view, service) && hasFailed(view, service));
     if (isJob(service.spec.mode) || hasEnded || isUnrepeatable(service, view.list('service'))) return [];
     return [...slotsOf(view, service)].flatMap(([slot, tasks]) => {
       const [newest] = tasks;
-      const isMounted = newest !== undefined && localVolumesOf(newest).some(({ name }) => volumes.includes(name));
-      if (!isMounted || newest.status.state === 'complete') return [];
+      if (newest === undefined || !isIncluded(newest) || newest.status.state === 'complete') return [];
       const wasServing = tasks.some((task) => isServing(view, service, task));
       return [{ serviceId: service.id, slot, specVersion: service.specVersion, wasServing }];
     });

@@ -1,7 +1,16 @@
 import { Permits } from '@skep/adapter-system';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { isMigration } from '@skep/objects';
-import { completedRunsOf, includesRun, oneShotServicesOf, runsInBackup } from '@skep/orchestration';
+import {
+  completedRunsOf,
+  computeDependencyHold,
+  includesRun,
+  type Member,
+  membersAmong,
+  oneShotServicesOf,
+  runsInBackup,
+  servicesRestartedBy,
+} from '@skep/orchestration';
 import { checkHostFolder } from '../local-volumes/checks/host-folder.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
@@ -36,6 +45,7 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
       }
       if (group.isIn('stopping')) await stop(group);
       await completeInstallation(group, stagedOf);
+      await group.each(noteDependents);
       await group.each(noteMissingRuns);
       await group.each(removeEmptiedCopies);
     },
@@ -124,19 +134,34 @@ async function stop(group: OperationGroup): Promise<void> {
       // Data that lacks a migration must stay, so that its user can run that.
       const mustConverge = lead.context.releases.isHealthy(stack.name) && !group.parts.some(lacksMigration);
       await group.save({ parameters: RESTORE_STATE.write({ mustConverge }) });
-    }
+    } else await lead.save({ parameters: RESTORE_STATE.write({ dependents: dependentsOf(lead) }) });
     mustFitInstallation(group, stagedOf);
     await takeStopTurn(group);
   }
   await awaitAllStopped(group);
 }
 
+/** Only a dependent that served, and has what it needs to start again, can have the restore taken back by failing. */
+function dependentsOf(run: OperationRun): readonly Member[] {
+  const { view, operation } = run;
+  const isMigrated = !lacksMigration(run);
+  return servicesRestartedBy(view, operation).flatMap((service) => {
+    const canStart = isMigrated && computeDependencyHold(view, service) === undefined;
+    return membersAmong(view, [service]).map((member) => ({ ...member, wasServing: member.wasServing && canStart }));
+  });
+}
+
+async function noteDependents(run: OperationRun): Promise<void> {
+  const ids = new Set(RESTORE_STATE.read(run.operation).dependents.map(({ serviceId }) => serviceId));
+  const names = [...ids].flatMap((id) => run.view.get('service', id)?.spec.annotations.name ?? []);
+  if (names.length > 0) await run.save({ notes: [`It restarted what depends on the data: ${names.join(', ')}.`] });
+}
+
 function lacksMigration({ view, operation }: OperationRun): boolean {
   const { release, staged } = RESTORE_STATE.read(operation);
   if (release?.number !== undefined) return false;
-  const migrations = oneShotServicesOf(view, operation.stack?.name).filter((one) =>
-    isMigration(one, view.list('service')),
-  );
+  const stack = operation.stack?.name ?? view.get('pin', operation.volumes[0] ?? '')?.stack;
+  const migrations = oneShotServicesOf(view, stack).filter((one) => isMigration(one, view.list('service')));
   const lastRuns = migrations.flatMap((one) => completedRunsOf(view, one).slice(-1));
   return staged.some(({ runs = [] }) => lastRuns.some((run) => !includesRun(runs, run)));
 }

@@ -54,6 +54,8 @@ const METHOD: Field<BackupMethod> = {
 export const STOP_STATE = new StateCodec({
   /** The replicas that it has interrupted. */
   members: json<readonly Member[]>('members', []),
+  /** Those of the services that a volume's restore restarts although they do not mount it. */
+  dependents: json<readonly Member[]>('dependents', []),
   /** The source node did not answer, so its containers may still run. */
   isUnstopped: latch('unstopped'),
   /** The services' health is known. */

@@ -1,7 +1,7 @@
-import { judgeMember, type Member, type MemberVerdict, membersOf } from '@skep/orchestration';
+import { computeDependencyHold, judgeMember, type Member, type MemberVerdict, membersOf } from '@skep/orchestration';
 import type { OperationGroup } from './operation-group.ts';
 import type { OperationRun } from './operation-run.ts';
-import { INSTALLATION_STATE } from './operation-state.ts';
+import { INSTALLATION_STATE, STOP_STATE } from './operation-state.ts';
 import { NODE_AWAY_MS_MAX } from './phases.ts';
 import { membersStoppedBy } from './stop-turn.ts';
 
@@ -17,6 +17,8 @@ export interface ServiceVerdict {
   /** Sentences about the services that wait for something else. */
   readonly notes: readonly string[];
 }
+
+type JudgedMember = MemberVerdict & { readonly member: Member };
 
 /** A stack is judged like any other rollback. */
 export async function judgeInstallation(group: OperationGroup, isMonitored: boolean): Promise<ServiceVerdict> {
@@ -41,16 +43,28 @@ export async function awaitServices(group: OperationGroup, isMonitored: boolean)
   let sinceMs = timeline.nowMs();
   let reachedAtMs = sinceMs;
   const staysAway = (): boolean => sinceMs - reachedAtMs >= NODE_AWAY_MS_MAX;
-  let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
+  let verdicts: readonly JudgedMember[] = [];
+  const { dependents } = STOP_STATE.read(run.operation);
+  // A dependent's time begins when it no longer waits for a replica that is starting, such as a recovering database.
+  const waitedUntilMs = new Map<Member, number>();
+  const isWaiting = ({ serviceId }: Member): boolean => {
+    const service = run.view.get('service', serviceId);
+    return service !== undefined && computeDependencyHold(run.view, service) !== undefined;
+  };
+  const judge = (member: Member): JudgedMember => {
+    const fromMs = Math.max(sinceMs, waitedUntilMs.get(member) ?? sinceMs);
+    const trial = { timeline, sinceMs: fromMs, nowMs: clock.wallTimeMs(), isMonitored };
+    return { ...judgeMember(run.view, member, trial), member };
+  };
   const isDecided = (): boolean => {
     const nowMs = timeline.nowMs();
     if (group.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? ''))) sinceMs = nowMs;
     else reachedAtMs = nowMs;
     if (staysAway()) return true;
-    verdicts = stopped.flatMap(membersNow).map((member) => ({
-      ...judgeMember(run.view, member, { timeline, sinceMs, nowMs: clock.wallTimeMs(), isMonitored }),
-      member,
-    }));
+    const waiting = dependents.filter(isWaiting);
+    verdicts = [...stopped.flatMap(membersNow), ...dependents.filter((one) => !waiting.includes(one))].map(judge);
+    if (verdicts.some(({ kind }) => kind === 'pending')) for (const one of waiting) waitedUntilMs.set(one, nowMs);
+    else verdicts = [...verdicts, ...waiting.map(judge)];
     return verdicts.some(({ kind }) => kind === 'broken') || verdicts.every(({ kind }) => kind !== 'pending');
   };
   await run.waitUntil(isDecided, Number.POSITIVE_INFINITY, POLL_MS);

@@ -1,6 +1,6 @@
-import type { Task } from '@skep/contracts';
+import type { Service, Task } from '@skep/contracts';
 import { hostnameIn, isTerminal, stackOfSpec } from '@skep/objects';
-import { isOnDownNode } from '@skep/orchestration';
+import { isOnDownNode, servicesRestartedBy } from '@skep/orchestration';
 import { liveTasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
@@ -52,23 +52,28 @@ export async function awaitStopped(run: OperationRun, standalone: StandalonePoli
   );
 }
 
-/** The tasks that a stack's restore has yet to stop. Those on a lost node cannot report their end. */
+/** The tasks that a stack's restore has yet to stop. */
 export function liveTasksOfStack(view: StoreView, stack: string): readonly Task[] {
-  return view
-    .list('service')
-    .flatMap(({ id, spec }) => (stackOfSpec(spec) === stack ? view.tasksOfService(id) : []))
+  const services = view.list('service').filter(({ spec }) => stackOfSpec(spec) === stack);
+  return liveTasksOf(view, services);
+}
+
+/** Without those on a lost node, which cannot report their end. */
+function liveTasksOf(view: StoreView, services: readonly Service[]): readonly Task[] {
+  return services
+    .flatMap(({ id }) => view.tasksOfService(id))
     .filter((task) => !isTerminal(task.status.state) && view.get('node', task.nodeId) && !isOnDownNode(view, task));
 }
 
-/** Like `awaitStopped`, for all parts of a restore or a move, and for the rest of their stack. */
+/** Like `awaitStopped`, for all parts of a restore or a move, and for the other services that a restore restarts. */
 export async function awaitAllStopped(group: OperationGroup): Promise<void> {
-  const { lead, stack } = group;
+  const { lead } = group;
   await group.each((run) => awaitStopped(run, 'stop'));
-  const find = (): Task | undefined => stack && liveTasksOfStack(lead.view, stack.name)[0];
+  const find = (): Task | undefined => liveTasksOf(lead.view, servicesRestartedBy(lead.view, lead.operation))[0];
   if (await lead.waitUntil(() => find() === undefined, STOP_WAIT_MS_MAX)) return;
   throw new OperationFailure(
     `The service ${find()?.serviceName} did not stop within ${STOP_WAIT_MS_MAX / 60_000} minutes. ` +
-      `Look at "swarmctl stack ps ${stack?.name}", and try again.`,
+      `Look at "swarmctl service ps ${find()?.serviceName}", and try again.`,
   );
 }
 
