@@ -1,4 +1,5 @@
 import type { VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { wholeOperation } from '@skep/manager/leadership';
 import type { FakeRestic } from '@skep/manager/testing/fake-restic';
 import { setOf, toVolumeSnapshots } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
@@ -33,8 +34,8 @@ export class OperationChecker {
       if (operation && operation.phase !== before?.phase) this.truth.mark('phase', `${pin.id} ${operation.phase}`);
       if (before?.id === operation?.id) continue;
       const ended = pin.history?.items.find(({ id }) => id === before?.id);
-      if (ended !== undefined) this.ended(pin, ended);
-      if (operation !== undefined) this.begun(pin, operation);
+      if (ended !== undefined) this.ended(pin, wholeOperation(this.truth.view(), ended));
+      if (operation !== undefined) this.begun(pin, wholeOperation(this.truth.view(), operation));
     }
   }
 

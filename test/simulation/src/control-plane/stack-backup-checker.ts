@@ -1,4 +1,5 @@
 import type { StackBackup, VolumeOperation } from '@skep/contracts';
+import { wholeOperation } from '@skep/manager/leadership';
 import type { FakeRestic } from '@skep/manager/testing/fake-restic';
 import { toStackBackups, toVolumeSnapshots } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
@@ -45,7 +46,7 @@ export class StackBackupChecker {
       // Also after a failure: the repository may have taken the backup before the leader heard of that.
       if (before.phase === 'finishing') for (const backup of this.list()) this.check(backup);
       if (operation?.phase === 'final-copy') this.attempt = this.describeAttempt();
-      if (operation === undefined && history?.items[0]) this.ended(history.items[0]);
+      if (operation === undefined && history?.items[0]) this.ended(wholeOperation(this.truth.view(), history.items[0]));
     }
   }
 

@@ -1,4 +1,5 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { wholeOperation } from '@skep/manager/leadership';
 import { isTerminal } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
 import { containersIn, imagesIn, type PlaneTruth, QUIET_MS, textIn } from './plane-truth.ts';
@@ -99,14 +100,19 @@ export class StackRestoreChecker {
     if (operation.phase === before?.phase) return;
     this.truth.mark(`stack-restore-${operation.phase}`, name);
     if (operation.phase !== 'installing') return;
-    const { backupId } = releaseOf(operation);
+    const { backupId } = this.releaseOf(operation);
     const { former, restored } = this.restore;
     former.texts.set(name, textIn(this.truth, operation.sourceNodeId, name) ?? '');
     restored.texts.set(name, backupId ? this.backups.dataOf(backupId, name) : (this.replaced.texts.get(name) ?? ''));
   }
 
+  private releaseOf(operation: VolumeOperation): { readonly number?: number; readonly backupId: string } {
+    const { parameters } = wholeOperation(this.truth.view(), operation);
+    return JSON.parse(parameters['release'] ?? '') as ReturnType<typeof this.releaseOf>;
+  }
+
   private begin(id: string, operation: VolumeOperation): Restore {
-    const { number, backupId } = releaseOf(operation);
+    const { number, backupId } = this.releaseOf(operation);
     const former: Version = { texts: new Map(), images: new Set() };
     const returning = backupId === '' ? this.replaced.images : this.backups.imagesOf(backupId);
     const restored: Version = { texts: new Map(), images: number === undefined ? former.images : new Set(returning) };
@@ -119,7 +125,7 @@ export class StackRestoreChecker {
     if (restore === undefined || restore.hasEnded) return;
     restore.hasEnded = true;
     const { state, error } = operation;
-    const { number, backupId } = releaseOf(operation);
+    const { number, backupId } = this.releaseOf(operation);
     const noun = backupId === '' ? 'undo' : number === undefined ? 'data-restore' : 'restore';
     this.truth.mark(`stack-${noun}-${state}`, `${restore.id} ${error}`);
     const pins = this.truth.view().list('pin');
@@ -198,6 +204,3 @@ export class StackRestoreChecker {
 }
 
 /** `number` is unset if the running revision is to stay, and `backupId` is empty in an undo. */
-function releaseOf({ parameters }: VolumeOperation): { readonly number?: number; readonly backupId: string } {
-  return JSON.parse(parameters['release'] ?? '') as ReturnType<typeof releaseOf>;
-}

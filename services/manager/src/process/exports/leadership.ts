@@ -25,3 +25,4 @@ export { OperationRun } from '../../volumes/local-volumes/operations/operation-r
 export { createLeaderComponents } from '../leader-components.ts';
 export { WhileLeading } from '../while-leading.ts';
 export { RevisionReleases } from '../../orchestration/revisions/stack-releases.ts';
+export { wholeOperation } from '../../volumes/local-volumes/operations/operation-records.ts';
