@@ -1,4 +1,4 @@
-// A restore stops its stack, or the services that depend on its volumes, so that no program keeps running on other data.
+// A restore stops its stack, or the services that depend on its volumes, so that none runs on across the swap.
 import type { Service } from '@skep/contracts';
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';

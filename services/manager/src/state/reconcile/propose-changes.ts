@@ -86,7 +86,7 @@ export function joinChanges(changes: readonly Change[]): Change {
   return { preconditions: [...preconditions.values()], actions };
 }
 
-/** Some changes exceed the size limit by themselves. It is no ReplicationError, as the next leader would meet it too. */
+/** Some changes exceed the size limit by themselves. Unlike a ReplicationError, a new leader does not help. */
 export class ChangeTooLarge extends Error {
   override readonly name = 'ChangeTooLarge';
   readonly changes: readonly Change[];
@@ -122,7 +122,7 @@ export async function proposeChanges(
   return allApplied;
 }
 
-/** For a loop whose error would end the leader's term. It reports a change that is too large, and goes on without it. */
+/** For a loop whose error would end the leader's term. It reports a change that is too large, and goes on. */
 export async function proposeOrReport(
   { store, logger, failures }: Omit<LoopDependencies, 'clock'>,
   controller: string,

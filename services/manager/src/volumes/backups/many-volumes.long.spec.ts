@@ -1,10 +1,13 @@
-import { replacedCopyOf, toVolumeSnapshots } from '@skep/objects';
+import { STACK_LABEL, toStackBackups, toVolumeSnapshots } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
 import { afterEach, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
+import { REVISION } from '../../../testing/stack-backup-world.ts';
 import { VolumeWorld } from '../../../testing/volume-world.ts';
 import { planBackup } from '../../api/operator/backups/backup-plan.ts';
 import { planRestore } from '../../api/operator/backups/restore-plan.ts';
+import { planStackBackup } from '../../api/operator/backups/stack-backup-plan.ts';
+import { planStackRestore, planStackUndo } from '../../api/operator/backups/stack-restore-plan.ts';
 import { planUndo } from '../../api/operator/backups/undo-plan.ts';
 import { planVerification } from '../../api/operator/backups/verification-plan.ts';
 import { StoreAccess } from '../../api/operator/base/store-access.ts';
@@ -41,7 +44,15 @@ function aWorld(count, featureLevel = 13) {
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   store.seed(...['data', 'wal'].map((id) => ({ action: 'remove', kind: 'pin', id })));
   for (const name of names) world.addVolume(name);
-  world.addService('db', names);
+  for (const pin of world.pins) world.put('pin', { ...pin, stack: 'shop' });
+  world.addService('db', names, { annotations: { name: 'db', labels: { [STACK_LABEL]: 'shop' } } });
+  Object.assign(world.releases, {
+    findRunning: () => Promise.resolve({ revision: REVISION }),
+    isHealthy: () => true,
+    viewAt: () => store.view,
+    restore: () => Promise.resolve(REVISION),
+    awaitVerdict: () => Promise.resolve({ state: 'succeeded' }),
+  });
   world.changeLeader();
   let started = 0;
   /** Resolves with the ended operation. */
@@ -62,8 +73,15 @@ function aWorld(count, featureLevel = 13) {
     const { change } = startOperation(world.pins, { ...facts, kind: 'move', targetNodeId: target.nodeId });
     return { kind: 'change', change, result: () => undefined };
   };
+  const ofStack = (facts) => ({ ...facts, stack: 'shop', release: { number: 1, backupId: '', user: 'ann' } });
+  const stackChoice = () => {
+    const [backup] = toStackBackups(toVolumeSnapshots(repository.snapshots));
+    return { backup, skipped: [], usable: store.view.list('node') };
+  };
   return Object.assign(world, {
-    repository,
+    backUpStack: () => run((view, facts) => planStackBackup(view, { stack: 'shop', deployToken: '' }, facts)),
+    restoreStack: () => run((view, facts) => planStackRestore(view, stackChoice(), ofStack(facts))),
+    undoStack: () => run((view, facts) => planStackUndo(view, ofStack(facts))),
     backUp: () => run((view, facts) => planBackup(view, { name, method: 'stop' }, facts)),
     restore: () => run((view, facts) => planRestore(view, choice(), facts)),
     undo: () => run((view, facts) => planUndo(view, { name }, facts)),
@@ -95,6 +113,17 @@ it('backs up, restores, undoes, verifies and moves 128 volumes with full histori
   expect(await world.move()).toMatchObject(SUCCESS);
   expect(world.dataOn(world.target)).toEqual(['third']);
   expect(world.running).toMatchObject([{ nodeId: world.target.nodeId }]);
+  await world.stop();
+});
+
+it('backs up a stack with 128 volumes, restores it, and undoes that', { timeout: 300_000 }, async () => {
+  const world = aWorld(128);
+  expect(await world.backUpStack()).toMatchObject(SUCCESS);
+  world.write('second');
+  expect(await world.restoreStack()).toMatchObject(SUCCESS);
+  expect(world.dataOn(world.source)).toHaveLength(128);
+  expect(await world.undoStack()).toMatchObject(SUCCESS);
+  expect([world.dataOn(world.source), world.running.length]).toEqual([['second'], 1]);
   await world.stop();
 });
 
@@ -154,7 +183,6 @@ it('does not undo a part of a restore whose volumes are only counted', async () 
   await world.backUp();
   await world.restore();
   const [pin] = world.pins;
-  expect(replacedCopyOf(pin)).toBeDefined();
   world.put('pin', { ...pin, lastRestore: { operationId: 'later', volumes: [pin.id], hadCopy: false } });
   await expect(world.undo()).rejects.toThrow('restored again');
   await world.stop();

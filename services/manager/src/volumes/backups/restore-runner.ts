@@ -134,7 +134,9 @@ async function stop(group: OperationGroup): Promise<void> {
       // Data that lacks a migration must stay, so that its user can run that.
       const mustConverge = lead.context.releases.isHealthy(stack.name) && !group.parts.some(lacksMigration);
       await group.save({ parameters: RESTORE_STATE.write({ mustConverge }) });
-    } else await lead.save({ parameters: RESTORE_STATE.write({ dependents: dependentsOf(lead) }) });
+    }
+    const dependents = stack ? [] : dependentsOf(lead);
+    if (dependents.length > 0) await lead.save({ parameters: RESTORE_STATE.write({ dependents }) });
     mustFitInstallation(group, stagedOf);
     await takeStopTurn(group);
   }
