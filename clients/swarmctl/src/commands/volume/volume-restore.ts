@@ -49,8 +49,9 @@ const FLAGS: readonly Flag[] = [
 ];
 
 const HELP = `
-The volume's services are stopped only when the restored data is complete, and then start with it. Volumes that were
-saved together are restored together. Exits with 3 if the data was restored, but a service is not healthy.
+The volume's services, and those that depend on them, are stopped only when the restored data is complete, and then
+start with it. Volumes that were saved together are restored together. Exits with 3 if the data was restored, but a
+service is not healthy.
 
 --lost-node fills a project's folder that has no backup from the project again.
 --path changes nothing in the cluster, and overwrites nothing in the directory. The path starts at the volume's root.
