@@ -16,6 +16,7 @@ export class ReleaseWorld extends DeployWorld {
 
   /** The leader's calls, which a test may replace. */
   readonly calls = {};
+  readonly progress = new OperationProgress();
   fetchImage = async () => undefined;
   controller = this.newLeader();
 
@@ -40,7 +41,7 @@ export class ReleaseWorld extends DeployWorld {
       logger: this.logger,
       timeline: this.timeline,
       routeChecks: this.routeChecks,
-      progress: new OperationProgress(),
+      progress: this.progress,
       api: new Proxy({}, { get: (_, name) => callOf(name) }),
       prepareImages: () => this.prepareImages(),
       fetchImage: (...call) => this.fetchImage(...call),

@@ -18,7 +18,7 @@ export class StackWorld extends ReleaseWorld {
     return new Proxy({}, { get: (_, method) => (request) => this.api[name][method](request, aCall()) });
   }
 
-  request(services, { stack = 'shop', prune = false, data = {}, backup, top }) {
+  request(services, { stack = 'shop', prune = false, data = {}, backup, top } = {}) {
     const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} }, 'x-backup': backup, ...top }));
     const read = readStackFile([{ name: '/compose.yml', bytes }], {
       stack,

@@ -14,7 +14,7 @@ import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
 import { savedPinsOf } from '../../volumes/backups/policies/stack-volumes.ts';
 import type { OperationProgress } from '../../volumes/local-volumes/operation-progress.ts';
-import { joinParts } from '../../volumes/local-volumes/operations/operation-records.ts';
+import { joinParts, wholeOperation } from '../../volumes/local-volumes/operations/operation-records.ts';
 import { BACKUP_STATE } from '../../volumes/local-volumes/operations/operation-state.ts';
 import { isCancellable, kindOf } from '../../volumes/local-volumes/operations/phases.ts';
 import { followCanaries } from '../revisions/canaries.ts';
@@ -326,7 +326,7 @@ export function mayPass(error: RpcError): boolean {
 }
 
 function volumeOperationsOf({ view, stack }: StackDraft): readonly VolumeOperation[] {
-  return savedPinsOf(view, stack).flatMap(({ operation }) => operation ?? []);
+  return savedPinsOf(view, stack).flatMap(({ operation }) => (operation ? wholeOperation(view, operation) : []));
 }
 
 function describeOther(other: VolumeOperation): string {
