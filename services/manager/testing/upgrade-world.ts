@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { assert } from '@skep/base';
 import { latestUpgradeOf } from '@skep/orchestration';
 import { aCall, operatorApiOf } from './control-fixture.ts';
 import { checkStacks } from './release-world.ts';
@@ -55,14 +56,15 @@ export class UpgradeWorld extends StackWorld {
     return api.Upgrades.upgradeStack({ ...defaults, ...request }, context);
   }
 
-  /** Runs the operation to its end. With `losesEach`, every so many writes and calls are a leader's last. */
+  /** Runs the operation to its end. With `losesEach`, every so many writes are a leader's last. */
   async finish(losesEach = Infinity) {
     let [term, count] = [new AbortController(), 0];
     const counted =
       (work) =>
       async (...args) => {
+        const { versionIndex } = this.store.view;
         const result = await work(...args);
-        if ((count += 1) % losesEach === 0) term.abort();
+        if (this.store.view.versionIndex > versionIndex && (count += 1) % losesEach === 0) term.abort();
         term.signal.throwIfAborted();
         return result;
       };
@@ -72,7 +74,8 @@ export class UpgradeWorld extends StackWorld {
       api: new Proxy({}, { get: (_, name) => counted(api[name]) }),
     };
     let leader = this.newLeader(parts);
-    while (this.operation.phase !== 'ended') {
+    for (let second = 0; this.operation.phase !== 'ended'; second += 1) {
+      assert(second < 1_000, 'the operation must end');
       await checkStacks(leader, term.signal).catch((error) => {
         if (!term.signal.aborted) throw error;
         [term, leader] = [new AbortController(), this.newLeader(parts)];
