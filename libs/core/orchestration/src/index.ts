@@ -117,6 +117,7 @@ export type { FailedPath } from './verdicts/failure-shares.ts';
 export { describePhase, latestUpgradeOf, operationsOfStack, runningOperationOf } from './stack-operations.ts';
 export {
   awaitsRestoredStack,
+  isSummary,
   restoresRestarting,
   servicesRestartedBy,
   stackRestoreOf,

@@ -1,6 +1,7 @@
 import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import {
   compareTaskStates,
+  deepEqual,
   endsByItself,
   isOneOff,
   isTerminal,
@@ -49,17 +50,20 @@ export function pinsOf(view: StoreView, task: Task): readonly VolumePin[] {
   return localVolumesOf(task).flatMap(({ name }) => view.get('pin', name) ?? []);
 }
 
+/** Whether a pin has only the part of its operation that does not grow with the number of volumes. */
+export function isSummary({ volumes }: VolumeOperation): boolean {
+  return deepEqual(volumes, []);
+}
+
 /** A cache keyed by the store's list of pins, which stays the same array until a pin changes. */
 const RESTORES = new WeakMap<readonly VolumePin[], readonly VolumeOperation[]>();
 
-/** The restores in progress, each from the pin that has its whole record. */
+/** The restores in progress, as whole records. */
 function restoresIn(view: StoreView): readonly VolumeOperation[] {
   const pins = view.list('pin');
   const restores =
     RESTORES.get(pins) ??
-    pins.flatMap(({ id, operation }) =>
-      operation?.kind === 'restore' && operation.volumes[0] === id ? operation : [],
-    );
+    pins.flatMap(({ operation }) => (operation?.kind === 'restore' && !isSummary(operation) ? operation : []));
   RESTORES.set(pins, restores);
   return restores;
 }
@@ -69,9 +73,10 @@ export function stackRestoreOf(view: StoreView, stack: string | undefined): Volu
   return stack === undefined ? undefined : restoresIn(view).find((part) => part.stack?.name === stack);
 }
 
-/** The restores in progress that stop all tasks of the service, whichever volumes they mount. */
+/** The restores that keep all tasks of the service stopped now, or start them again, whichever volumes they mount. */
 export function restoresRestarting(view: StoreView, service: Service): readonly VolumeOperation[] {
   return restoresIn(view).filter((restore) => {
+    if (!restore.stopsUsers && !awaitsRestoredServices(restore)) return false;
     if (restore.stack) return restore.stack.name === stackOfSpec(service.spec);
     const hasDependencies = resolveDependencies(service.spec).length > 0;
     return hasDependencies && servicesRestartedBy(view, restore).some(({ id }) => id === service.id);

@@ -1,6 +1,6 @@
 import { compareText, mustExist } from '@skep/base';
 import type { StackOperation, VolumeOperation, VolumePin } from '@skep/contracts';
-import { deepEqual } from '@skep/objects';
+import { isSummary } from '@skep/orchestration';
 import { type Change, type StoreView, writeOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { kindOf, type OperationKind, type Phase, rankOf } from './phases.ts';
@@ -85,10 +85,10 @@ export function operationsOf(pin: VolumePin | undefined): readonly VolumeOperati
  * has forgotten the operation, only the summary is left, with the volumes that still have it.
  */
 export function wholeOperation(view: StoreView, operation: VolumeOperation): VolumeOperation {
-  if (!deepEqual(operation.volumes, [])) return operation;
+  if (!isSummary(operation)) return operation;
   const isSame = ({ id }: VolumeOperation): boolean => id === operation.id;
   const pins = view.list('pin').filter((pin) => operationsOf(pin).some(isSame));
-  const whole = pins.flatMap(operationsOf).find((one) => isSame(one) && one.volumes.length > 0);
+  const whole = pins.flatMap(operationsOf).find((one) => isSame(one) && !isSummary(one));
   return whole ?? { ...operation, volumes: pins.map(({ id }) => id).sort(compareText) };
 }
 

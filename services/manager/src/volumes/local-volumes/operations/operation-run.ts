@@ -2,6 +2,7 @@ import { withQuotedOutput } from '@skep/access';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { StoreView } from '@skep/store';
 import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helper-containers';
+import { isSummary } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
@@ -212,7 +213,7 @@ export class OperationRun {
   private operationIn(view: StoreView): VolumeOperation {
     const { id, volumes } = this.initial;
     const stored = operationsOf(view.get('pin', volumes[0] ?? ''));
-    return stored.find((one) => one.id === id && one.volumes.length > 0) ?? this.initial;
+    return stored.find((one) => one.id === id && !isSummary(one)) ?? this.initial;
   }
 
   private updated({ holdsUsers: given, ...update }: OperationUpdate, nowMs: number): VolumeOperation {
