@@ -25,7 +25,12 @@ export class UpgradeWorld extends StackWorld {
       const isSame = inquiry.comparison && build === 'foreign';
       return { foundImage: { digest: digest ?? digestOf(build), platforms: [], isSame } };
     };
-    return operatorApiOf(this.dependencies, { askNode, logger: this.logger, ...overrides });
+    return operatorApiOf(this.dependencies, {
+      askNode,
+      logger: this.logger,
+      volumeProgress: this.progress,
+      ...overrides,
+    });
   }
 
   /** Deploys the services with the digest of the build "1", as swarmctl would have resolved it. */

@@ -1,5 +1,5 @@
 import type { ServiceWait, Task, UpdateStatus, VolumeOperation, VolumePin, WaitCause } from '@skep/contracts';
-import { attemptStartedAtMs, hostnameIn, isLocalVolume, stackOfSpec } from '@skep/objects';
+import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependencies/dependency.ts';
 import { findAwaitedRestore } from '../dependencies/restore-hold.ts';
@@ -7,7 +7,7 @@ import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
 import { describeSilence, silentTasks } from '../node-loss/unknown-outcome.ts';
-import { awaitsRestoredStack, pinsOf, stackRestoreOf } from '../volumes/pinned-volumes.ts';
+import { awaitsRestoredStack, pinsOf, restoresRestarting } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
 import { errorOf, isWanted, type SlotStanding } from './slot-standing.ts';
 
@@ -58,8 +58,8 @@ function findOutcomeWait(census: Census): ServiceWait | undefined {
 
 function findVolumeWait(census: Census): ServiceWait | undefined {
   const { view, service } = census.rules.context;
-  const restore = stackRestoreOf(view, stackOfSpec(service.spec));
-  if (restore?.stopsUsers)
+  const restore = restoresRestarting(view, service).find(({ stopsUsers }) => stopsUsers);
+  if (restore !== undefined)
     return operationWait({ id: restore.volumes[0] ?? '', nodeId: restore.targetNodeId }, restore);
   const update = service.updateStatus;
   const stuck = stuckTasks(census).find(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');

@@ -10,7 +10,7 @@ import type { ReleaseVerdict, Timeline } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
 import { writeOf } from '@skep/store';
 import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
-import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
+import { ChangeTooLarge, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
 import { savedPinsOf } from '../../volumes/backups/policies/stack-volumes.ts';
 import type { OperationProgress } from '../../volumes/local-volumes/operation-progress.ts';
@@ -94,6 +94,9 @@ export class OperationRunner {
       if (isSame && now.newest?.id === newest?.id && now.newest?.state === newest?.state) record?.(now);
       this.decide(now, watchedMs);
       return now.toChange();
+    }).catch((error: unknown) => {
+      if (!(error instanceof ChangeTooLarge)) throw error;
+      return proposeUntilApplied(this.parts, signal, () => abandoned(this.draft(), error).toChange());
     });
     const after = this.draft();
     if (after.newest?.state === 'converging') await makeRoom(this.parts, after, signal);
@@ -318,6 +321,14 @@ const NO_BACKUP = 'Its backup has not succeeded.';
 export function beginChanges(draft: StackDraft): void {
   if (draft.running.takesBackup === true) draft.update({ phase: 'backing-up', awaited: '' });
   else beginWrites(draft);
+}
+
+/** Ends an operation whose next step cannot be stored, so that it keeps neither the lock nor the routes. */
+function abandoned(draft: StackDraft, { message: error }: ChangeTooLarge): StackDraft {
+  if (draft.newest?.watch !== undefined) draft.end({ state: 'failed', error });
+  const summary = `Its next step was too large to store. See "swarmctl stack ps ${draft.stack}".`;
+  if (draft.operation !== undefined) draft.finish({ outcome: 'stopped', summary, error });
+  return draft;
 }
 
 /** Whether to retry. Each step can be repeated, even after a conflict or an unknown outcome. */

@@ -23,12 +23,15 @@ export class OperationProgress {
   ofAll(operationIds: readonly string[]): Progress {
     return operationIds
       .map((id) => this.of(id))
-      .reduce((a, b) => ({
-        doneBytes: a.doneBytes + b.doneBytes,
-        totalBytes: a.totalBytes + b.totalBytes,
-        awaitedNode: a.awaitedNode || b.awaitedNode,
-        awaited: a.awaited || b.awaited,
-      }));
+      .reduce(
+        (a, b) => ({
+          doneBytes: a.doneBytes + b.doneBytes,
+          totalBytes: a.totalBytes + b.totalBytes,
+          awaitedNode: a.awaitedNode || b.awaitedNode,
+          awaited: a.awaited || b.awaited,
+        }),
+        UNKNOWN,
+      );
   }
 
   report(operationId: string, progress: Partial<Progress>): void {
