@@ -43,7 +43,10 @@ export function findUnmetDependency(
   }
   const name = oneOffNameOf(service.spec);
   const run = view.byName('service', name);
-  const isRunning = run?.spec.oneOffOf === service.spec.annotations.name && !isEndedRun(run);
+  // The container of a removed run takes its time to stop.
+  const isRunning = run
+    ? run.spec.oneOffOf === service.spec.annotations.name && !isEndedRun(run)
+    : view.stoppingTasks().some(({ serviceName }) => serviceName === name);
   if (isRunning) return { service: name, text: `waiting for the one-off run ${name}, which runs its program` };
   return findFormerName(view, service);
 }

@@ -1,7 +1,8 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
-import { runsOnce, stackOfSpec } from '@skep/objects';
+import { isExclusiveRun, runsOnce, stackOfSpec } from '@skep/objects';
 import { isAtWork } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
+import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -15,7 +16,13 @@ export function planRemoval(
   const service = resolveService(view, reference);
   const { id } = service;
   if (retire !== true || !mayRetire(view, service) || isAwaited(view, service)) {
-    const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
+    const removal = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
+    // The server that waits for such a run goes on waiting only for a task that has been told to stop.
+    const tasks = isExclusiveRun(service) ? view.tasksOfService(id) : [];
+    const change = joinChanges([
+      removal,
+      ...tasks.map((task) => updateOf('task', { ...task, desiredState: 'remove' })),
+    ]);
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
   return {
