@@ -7,7 +7,7 @@ import { CliError } from '../cli/cli-error.ts';
 /** Any manager answers from its own memory. */
 const DEADLINE_MS = 10_000;
 
-/** Calls that do not wait for the version check: reads, and the start of a deploy, which changes no service and expires. */
+/** Calls that do not wait for the version check: reads, and a deploy's start, which changes nothing and expires. */
 const SENT_AT_ONCE = /^(get|list|beginDeploy)/;
 
 interface Clients {

@@ -75,7 +75,8 @@ export async function followStackOperation(
 }
 
 export function describeOngoingOfStack(stack: string, kind: string): string {
-  return `The ${kind} of ${stack} goes on. Repeat the command to follow it, or end it with "swarmctl stack cancel ${stack}".`;
+  const choices = `Repeat the command to follow it, or end it with "swarmctl stack cancel ${stack}".`;
+  return `The ${kind} of ${stack} goes on. ${choices}`;
 }
 
 /**

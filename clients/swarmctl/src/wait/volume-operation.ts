@@ -94,7 +94,7 @@ export function describeOngoing(operation: VolumeOperation): string {
   );
 }
 
-export function subjectOf(operation: VolumeOperation): string {
+function subjectOf(operation: VolumeOperation): string {
   const { volumes, stack } = operation;
   if (stack !== undefined) return `The ${nounOf(operation)} of stack "${stack.name}"`;
   return `The ${nounOf(operation)} of volume${volumes.length === 1 ? '' : 's'} "${volumes.join('", "')}"`;

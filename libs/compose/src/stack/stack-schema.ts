@@ -1,6 +1,6 @@
 // Every key of the Compose specification. A key is supported unless it is marked as ignored or refused. Validation,
 // warnings and the reference page all come from these tables.
-import { WAYS_BACK, BACKUP_DATABASES, BACKUP_METHODS } from '@skep/objects';
+import { BACKUP_DATABASES, BACKUP_METHODS, WAYS_BACK } from '@skep/objects';
 import {
   accepted,
   choice,

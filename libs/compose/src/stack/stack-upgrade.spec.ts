@@ -39,3 +39,28 @@ services: { a: { image: a }, b: { image: b, x-upgrade: false } }`);
     expect(read(`${top}\nservices: { a: { image: a, ${own} } }`).lines).toEqual([expect.stringMatching(place)]);
   });
 });
+
+describe('x-release', () => {
+  const waysOf = (top) =>
+    read(`${top}\nservices: { a: { image: a }, b: { image: b } }`).services.map(
+      ({ spec }) => spec.annotations.labels[UPGRADE_LABELS.onFailure],
+    );
+
+  it('gives each service the way back, and survives "stack config"', () => {
+    const stack = read('x-release: { on_failure: restore }\nservices: { a: { image: a } }');
+    expect(read(JSON.stringify(stack.config)).services[0].spec).toEqual(stack.services[0].spec);
+    expect(waysOf('x-release: { on_failure: rollback }')).toEqual(['rollback', 'rollback']);
+  });
+
+  it.each(['x-release: &version "1.4"', 'x-release: &release { image: app }'])('takes %s for a template', (top) => {
+    expect(waysOf(top)).toEqual([undefined, undefined]);
+  });
+
+  it.each([
+    ['{ on_failure: continue }', /x-release\.on_failure.*rollback.*restore/],
+    ['{ on_failure: rollback, backup: true }', /backup/],
+    ['rollback', /on_failure: rollback/],
+  ])('refuses %s', (value, place) => {
+    expect(read(`x-release: ${value}\nservices: { a: { image: a } }`).lines).toEqual([expect.stringMatching(place)]);
+  });
+});

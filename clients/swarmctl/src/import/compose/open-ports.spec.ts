@@ -10,7 +10,8 @@ it.each([
   ['::ffff:127.0.0.1', 'tcp6', '0000000000000000FFFF00000100007F', false],
   ['::1', 'tcp6', '00000000000000000000000001000000', false],
 ])('a socket that listens on %s', (_, table, address, isOpen) => {
-  const line = `/node/42/net/${table}:   0: ${address}:1F90 ${'0'.repeat(address.length)}:0000 0A 00000000:00000000 00\n`;
+  const peer = `${'0'.repeat(address.length)}:0000`;
+  const line = `/node/42/net/${table}:   0: ${address}:1F90 ${peer} 0A 00000000:00000000 00\n`;
   expect(parseListeners(line)).toEqual(isOpen ? [{ pid: 42, port: 8080 }] : []);
 });
 

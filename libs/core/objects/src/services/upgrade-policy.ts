@@ -1,4 +1,4 @@
-// A Compose file's `x-upgrade` and `x-release` are stored as labels of its services, which every client keeps and can set.
+// A Compose file's `x-upgrade` and `x-release` are labels of its services, which every client keeps and can set.
 import type { BackupSchedule, ServiceSpec, WayBack } from '@skep/contracts';
 import type { ProblemList } from '../validation/spec-problem.ts';
 import { findScheduleProblem } from './job-schedule.ts';

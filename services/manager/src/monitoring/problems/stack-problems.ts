@@ -87,7 +87,7 @@ function waitsSince(view: StoreView, service: Service, releasedAtMs: number, now
   return wait.sinceAtMs <= releasedAtMs || !view.tasksOfService(service.id).some(ranBefore);
 }
 
-export function newestRevisions(view: StoreView): readonly StackRevision[] {
+function newestRevisions(view: StoreView): readonly StackRevision[] {
   return view
     .list('revision')
     .filter(({ stack, number }) => view.get('revision', `${stack}/${number + 1}`) === undefined);

@@ -16,12 +16,13 @@ export function upgradeProblems(view: StoreView, nowMs: number): readonly Proble
     if (outcome === 'succeeded' || (!isStopped && (isCancelled || nowMs - endedAtMs > FAILURE_SHOWN_MS))) return [];
     const later = revisionsOf(view, stack).filter(({ meta }) => meta.createdAtMs > endedAtMs);
     if (later.some(({ state }) => state === 'succeeded')) return [];
+    const hint = outcome === 'not-started' && kind === 'upgrade' ? 'upgrade --plan' : 'history';
     return toProblem({
       ...{ key: `upgrade/${id}`, kind: 'update', subject: 'stack', subjectId: stack, stack },
       severity: isStopped ? 'error' : 'warning',
       title: `The ${kind} of ${stack} ${outcome === 'not-started' ? 'could not start' : 'failed'}`,
       reason: summary,
-      command: `swarmctl stack ${outcome === 'not-started' && kind === 'upgrade' ? 'upgrade --plan' : 'history'} ${stack}`,
+      command: `swarmctl stack ${hint} ${stack}`,
     });
   });
 }

@@ -213,7 +213,7 @@ describe('a release that restores on failure', () => {
     return shop;
   }
 
-  it('stops what a backup would pause, and closes the routes only from the end of the first pass to the verdict', async () => {
+  it('stops what a backup would pause, and closes the routes only after its first pass', async () => {
     const shop = await backingUp();
     shop.progress.report(shop.pin.operation.id, { awaited: 'a lock' });
     await shop.pass(300);

@@ -26,7 +26,7 @@ export interface RollbackDependencies extends Pick<LoopDependencies, 'store' | '
   readonly prepareImages: (steps: RestoreSteps, signal: AbortSignal) => Promise<void>;
 }
 
-/** Resolves with what to store about the newest revision, which is a rollback. Throws RpcError if a write is refused. */
+/** Resolves with what to store about the newest revision, a rollback. Throws RpcError if a write is refused. */
 export async function writeRollback(
   dependencies: RollbackDependencies,
   history: RevisionHistory,

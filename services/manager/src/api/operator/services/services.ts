@@ -148,8 +148,8 @@ export function serviceHandlers(
 }
 
 /**
- * A hotfix may supersede a release. It is refused if it would be lost in a restore, end an upgrade without a verdict, or
- * be taken for a deploy's own write.
+ * A hotfix may supersede a release. It is refused if it would be lost in a restore, end an upgrade without a verdict,
+ * or be taken for a deploy's own write.
  */
 function refuseDuringOperation(view: StoreView, serviceId: string, { caller, operatesOn }: OperationContext): void {
   const stack = view.get('service', serviceId)?.spec.annotations.labels[STACK_LABEL];

@@ -44,8 +44,8 @@ export function stackOperationHandlers(
           throw new RpcError('failed-precondition', `${problem} For a backup, run "swarmctl volume cancel VOLUME".`);
         }
         if (operation.phase === 'restoring' && !volumePartsOf(view, operation).every(isCancellable)) {
-          const problem = `The data of stack "${stack}" is being swapped, so the ${operation.kind} cannot be cancelled.`;
-          const remedy = `Wait for its end. "swarmctl stack restore --undo ${stack}" then brings the replaced data back.`;
+          const problem = `The data of "${stack}" is being swapped, so the ${operation.kind} cannot be cancelled.`;
+          const remedy = `Wait for its end. "swarmctl stack restore --undo ${stack}" then brings the former data back.`;
           throw new RpcError('failed-precondition', `${problem} ${remedy}`);
         }
         const stopReason = operation.stopReason ?? `It was cancelled by ${callerNameOf(view, context.caller)}.`;

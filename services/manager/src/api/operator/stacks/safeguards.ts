@@ -8,7 +8,7 @@ import { savedPinsOf } from '../../../volumes/backups/policies/stack-volumes.ts'
 import { isRestorable } from '../backups/restore-target.ts';
 import { previewStackBackup } from '../backups/stack-backup-plan.ts';
 
-/** A release's backup and its way back, from those that were asked for. Throws RpcError if the stack cannot have them. */
+/** A release's backup and way back, from those asked for. Throws RpcError if the stack cannot have them. */
 export function planSafeguards(
   view: StoreView,
   stack: string,

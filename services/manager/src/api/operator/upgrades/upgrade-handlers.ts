@@ -190,7 +190,7 @@ function refuseUnplanned({ stack, plannedImages }: UpgradeStackRequest, changes:
   throw new RpcError('aborted', `The images of stack "${stack}" have changed since that plan. Look at the new one.`);
 }
 
-/** Flags and x-upgrade override x-release. Nobody watches a scheduled upgrade, so it restores if that loses no write. */
+/** Flags and x-upgrade override x-release. Nobody watches a schedule, so it restores if that loses no write. */
 function wayBackOf(view: StoreView, request: UpgradeStackRequest, isScheduled: boolean): WayBack | undefined {
   const { stack, restoreOnFailure, withoutBackup } = request;
   if (restoreOnFailure) return 'restore';

@@ -32,7 +32,7 @@ const DECISIONS = new WeakMap<object, Permits>();
 export class UnsafeStop extends OperationFailure {}
 
 /** What becomes of a part's users. */
-export type Interrupt = 'stop' | 'pause';
+type Interrupt = 'stop' | 'pause';
 
 interface Obstacle {
   /** Ends the sentence "waiting for …". */
