@@ -434,7 +434,7 @@ describe("the dashboard's views, through its route", () => {
     await see('The upgrade of blog failed');
     await see(/^rolled back$/, status);
     await see('/bin/none', status);
-    expect(await page.getByText('the former images run again').count()).toBe(1);
+    expect(await page.getByText('Stack blog was rolled back to').count()).toBe(1);
     await see('The newer image was rolled back');
     await look('stack-upgrade-failed');
   });

@@ -74,7 +74,7 @@ describe('what releases print', () => {
 
   it('counts earlier warnings, except that of an unset variable', async () => {
     const { stderr } = await deploy('-m', 'For the sale');
-    expect(stderr).toMatch(/NOT_SET is not set[^]*2 earlier warnings still apply/);
+    expect(stderr).toMatch(/NOT_SET is not set[^]*3 earlier warnings still apply/);
     expect(stderr).not.toMatch(/unused is not|is pinned/);
     expect((await swarmctl('service', 'history', '--no-trunc', 'web')).stdout).not.toContain('password');
   });

@@ -1,6 +1,8 @@
-// Upgrades from a registry with a password, while a visitor writes and leaders die.
+// Upgrades from a registry with a password, and deploys of a new version, while a visitor writes and programs die.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { eventually, mustRunCommand, useLocalRepository } from '@skep/testing';
+import { eventually, mustRunCommand, releasedProgram, useLocalRepository } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { startRegistries } from '../image-registry.ts';
@@ -72,7 +74,7 @@ describe("a stack's upgrades", () => {
   }
 
   /** Kills the leader in each of these phases, and checks afterwards that every acknowledged write is there. */
-  async function underWrites(name, phases, hasEnded) {
+  async function underWrites(name, phases, hasEnded, begin = () => publish(name)) {
     const acknowledged = [];
     const done = new AbortController();
     const writing = (async () => {
@@ -84,7 +86,7 @@ describe("a stack's upgrades", () => {
     })();
     try {
       await until('some writes', () => acknowledged.length > 5);
-      await publish(name);
+      await begin();
       for (const phase of phases) {
         await until(`the phase ${phase}`, async () => expect(await must('status').catch(String)).toMatch(phase));
         const leader = await fixture.leader();
@@ -92,7 +94,7 @@ describe("a stack's upgrades", () => {
         await fixture.leader();
         await leader.start();
       }
-      await until('the end of the upgrade', hasEnded);
+      await until('the end of the operation', hasEnded);
       const count = acknowledged.length;
       await until('more writes', () => acknowledged.length > count + 5);
     } finally {
@@ -141,7 +143,7 @@ describe("a stack's upgrades", () => {
   });
 
   it('install a good image on schedule', { tags: 'release' }, async () => {
-    await underWrites('third', [/upgrade of shop.*backing-up/, /upgrade of shop.*releasing/], () =>
+    await underWrites('third', [/upgrade of shop.*backing up/, /upgrade of shop.*releasing/], () =>
       messages().includes('UPGRADED: shop.'),
     );
     expect((await get('/')).body).toBe('third\n');
@@ -150,10 +152,36 @@ describe("a stack's upgrades", () => {
   it('take a bad image back with its data, and do not try it again', async () => {
     const { body } = await get('/');
     await underWrites('bad', [/upgrade of shop.*releasing/, /upgrade of shop.*restoring/], () =>
-      messages().includes('The former images are back, with the data of backup'),
+      messages().includes('The former version is back, with the data of backup'),
     );
     expect(await get('/')).toMatchObject({ status: 200, body });
     expect(await must('image', 'outdated')).toContain('The newer image was rolled back.');
     expect(await must('stack', 'upgrade', 'shop')).toBe('shop: nothing to install\n');
+  });
+
+  /** Deploys another version from a file that declares its way back, and kills the client once the leader has it. */
+  async function deployAndDie(release) {
+    const edited = composeFile(image).replace('  pull_policy', `  environment: { RELEASE: ${release} }\n$&`);
+    writeFileSync(inDirectory('compose.yaml'), `${edited}x-release: { on_failure: restore }`);
+    const env = { ...process.env, ...loggedIn, SKEP_HOST: `unix://${fixture.cluster.managers[0].socketPath}` };
+    const args = ['stack', 'deploy', '--no-resolve-image', '-c', inDirectory('compose.yaml'), 'shop'];
+    const client = spawn(releasedProgram('swarmctl'), args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    client.stderr.on('data', (text) => /shop: (backing up|closing)/.test(text) && client.kill('SIGKILL'));
+    expect(await once(client, 'exit')).toEqual([null, 'SIGKILL']);
+  }
+
+  it('restore the data after a bad deploy whose client has died', async () => {
+    const { body } = await get('/');
+    const hasFailed = async () =>
+      expect(await must('status').catch(String)).toMatch(/deploy of shop failed.*\s.*is back/);
+    await underWrites('edit', [], hasFailed, () => deployAndDie('bad-edit'));
+    expect(await get('/')).toMatchObject({ status: 200, body });
+  });
+
+  it('leave the site serving when somebody cancels', { tags: 'release' }, async () => {
+    const { body } = await get('/');
+    const cancel = () => deployAndDie('fourth').then(() => must('stack', 'cancel', 'shop'));
+    await underWrites('cancel', [], async () => (await get('/')).body === body, cancel);
+    expect(await must('stack', 'ls')).not.toContain('deploy');
   });
 });
