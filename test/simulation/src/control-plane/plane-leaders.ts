@@ -4,6 +4,7 @@ import type { CommitEvent } from '@skep/store';
 import { type SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
 import { createLeader, type SimLeader } from './sim-leader.ts';
 import { type SimLog, TermStore } from './sim-log.ts';
+import type { SimRegistry } from './sim-registry.ts';
 import type { SimWorker } from './sim-worker.ts';
 
 const ELECTION_MS_MAX = 1_500;
@@ -13,6 +14,7 @@ export interface PlaneLeadersDependencies {
   readonly random: SeededRandom;
   readonly log: SimLog;
   readonly clock: SimMachineClock;
+  readonly registry: SimRegistry;
   readonly machineOf: (nodeId: string) => SimWorker | undefined;
   readonly logger: (process: SimProcess) => Logger;
   /** A manager begins to lead, or none does any more. */
@@ -42,12 +44,12 @@ export class PlaneLeaders {
   }
 
   lead(): void {
-    const { scheduler, random, log, clock, machineOf, logger, onLead, onFailure } = this.parts;
+    const { scheduler, random, log, clock, registry, machineOf, logger, onLead, onFailure } = this.parts;
     this.term += 1;
     const process = new SimProcess(`leader${this.term}`);
     const store = new TermStore(log, process, this.term);
     const own = { random: new SimRandom(random.nextUint32()), logger: logger(process) };
-    const leader = createLeader({ process, store, clock: clock.of(process), machineOf, ...own });
+    const leader = createLeader({ process, store, clock: clock.of(process), registry, machineOf, ...own });
     this.spell = leader;
     onLead(process.name);
     const { signal } = new AbortController();

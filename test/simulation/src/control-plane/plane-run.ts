@@ -16,7 +16,10 @@ import {
 import type { Mutation } from '../mutation-tools.ts';
 import { ContainerChecker } from './container-checker.ts';
 import { DependencyChecker } from './dependency-checker.ts';
+import { addLimitedUser, LIMITED_CALLER } from './limited-user.ts';
+import { MaintenanceChecker } from './maintenance-checker.ts';
 import { OperationChecker } from './operation-checker.ts';
+import { OperationFaults } from './operation-faults.ts';
 import { OutageChecker } from './outage-checker.ts';
 import { PlaneChecker } from './plane-checker.ts';
 import { drawResources } from './plane-draws.ts';
@@ -26,13 +29,16 @@ import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
 import { PlaneVolumes } from './plane-volumes.ts';
 import { ReleaseChecker } from './release-checker.ts';
+import { ReleaseCommands } from './release-commands.ts';
 import { hasStacks, SCENARIOS, type Scenario, scenarioOf } from './scenarios.ts';
 import { ScheduleChecker } from './schedule-checker.ts';
 import { createApiClient } from './sim-api.ts';
 import { SimLog } from './sim-log.ts';
 import { replaceOutside } from './sim-outside.ts';
+import { SimRegistry } from './sim-registry.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
 import { StackBackupChecker } from './stack-backup-checker.ts';
+import { StackOperationChecker } from './stack-operation-checker.ts';
 import { StackRestoreChecker } from './stack-restore-checker.ts';
 import { StackUsers } from './stack-users.ts';
 import { StallChecker } from './stall-checker.ts';
@@ -70,8 +76,8 @@ const AIM_AT_STACK: Readonly<Record<string, { readonly chance: number; readonly 
 /** The share of the faults aimed at a stack's phases that kill the leader. */
 const LEADER_SHARE_OF_STACKS = 0.6;
 const STACK_FAULTS = ['cut-off', 'crash', 'worker-restart', 'engine-restart', 'node-removed'] as const;
-/** Scales down aimed faults in the scenario `restores`, or few runs would get through a series of operations. */
-const AIM_SHARE_OF_RESTORES = 0.1;
+/** Scales down those faults in some scenarios, or few runs would get through a series of operations. */
+const AIM_SHARES: Partial<Record<Scenario, number>> = { restores: 0.1, operations: 0.1 };
 /** The longer one outlasts an operation's patience with a node. */
 const AIMED_CUT_MS = [10_000, 150_000];
 const COMMAND_PERIOD_MS = 4_000;
@@ -154,7 +160,10 @@ class PlaneRun {
   private readonly releaseChecker: ReleaseChecker;
   private readonly stackBackupChecker: StackBackupChecker;
   private readonly stackRestoreChecker: StackRestoreChecker;
+  private readonly stackOperationChecker: StackOperationChecker;
+  private readonly maintenanceChecker: MaintenanceChecker;
   private readonly outageChecker: OutageChecker;
+  private readonly operationFaults: OperationFaults;
   private readonly leaders: PlaneLeaders;
   private readonly users: PlaneUsers;
   private readonly stackUsers: StackUsers;
@@ -174,11 +183,13 @@ class PlaneRun {
       wallTimeMs: () => this.clock.wallTimeMs(),
       onCommit: (commit) => this.committed(commit),
     });
+    const registry = new SimRegistry();
     this.leaders = new PlaneLeaders({
       scheduler: this.scheduler,
       random: this.random,
       log: this.log,
       clock: this.clock,
+      registry,
       machineOf: (nodeId) => this.machines.find(nodeId),
       logger: (process) => this.logger(process),
       onLead: (name) => {
@@ -187,6 +198,7 @@ class PlaneRun {
         this.mark('lead', name);
         this.containerChecker.leaderChanged();
         this.releaseChecker.leaderChanged();
+        this.operationFaults.leaderChanged();
       },
       onFailure: (text) => this.findings.report('unexpected-stop', text),
     });
@@ -201,6 +213,8 @@ class PlaneRun {
     this.releaseChecker = new ReleaseChecker(truth);
     this.stackBackupChecker = new StackBackupChecker(truth, this.repository);
     this.stackRestoreChecker = new StackRestoreChecker(truth, this.stackBackupChecker);
+    this.stackOperationChecker = new StackOperationChecker(truth, this.releaseChecker);
+    this.maintenanceChecker = new MaintenanceChecker(truth, volumeChecker, this.stackBackupChecker, this.repository);
     this.outageChecker = new OutageChecker(truth);
     this.machines = new PlaneMachines({
       scheduler: this.scheduler,
@@ -216,11 +230,23 @@ class PlaneRun {
     });
     this.users = new PlaneUsers({ random: this.random, log: this.log, nowMs: wallTimeMs, mark });
     const { scheduler, random, log, machines, leaders, findings, userProcess: process, releaseChecker: checker } = this;
-    const api = createApiClient({ scheduler, random, process, leaders, findings });
+    const api = createApiClient({ scheduler, random, process, leaders, findings, caller: { kind: 'local' } });
+    const limitedApi = createApiClient({ scheduler, random, process, leaders, findings, caller: LIMITED_CALLER });
     this.volumes = new PlaneVolumes({ api, random, log, machines, checker: volumeChecker, mark });
     const { repository, operationChecker } = this;
     const volumeCommands = new VolumeCommands({ ...truth, api, random, repository, volumeChecker, operationChecker });
-    this.stackUsers = new StackUsers({ ...truth, api, random, clock: this.clock.of(process), checker, volumeCommands });
+    const client = { ...truth, api, random, clock: this.clock.of(process), checker };
+    const releaseCommands = new ReleaseCommands({ ...client, limitedApi, registry });
+    this.stackUsers = new StackUsers({ ...client, releaseCommands, volumeCommands });
+    this.operationFaults = new OperationFaults({
+      ...truth,
+      scheduler,
+      random,
+      repository,
+      isAiming: () => scenario === 'operations' && !this.isCalm,
+      killLeader: () => this.inflict(undefined, ['leader-killed']),
+      cancel: (stack) => this.stackUsers.cancel(stack),
+    });
     this.checker = new PlaneChecker(this.findings, view, mark);
     this.containerChecker = new ContainerChecker({
       findings: this.findings,
@@ -267,6 +293,8 @@ class PlaneRun {
       this.volumeChecker.look();
       this.releaseChecker.look();
       this.stackRestoreChecker.look();
+      this.stackOperationChecker.look();
+      this.maintenanceChecker.look();
       this.outageChecker.look();
     }
   }
@@ -282,6 +310,9 @@ class PlaneRun {
     this.releaseChecker.committed(commit);
     this.stackBackupChecker.committed(commit);
     this.stackRestoreChecker.committed(commit);
+    this.stackOperationChecker.committed(commit);
+    this.maintenanceChecker.committed(commit);
+    this.operationFaults.committed(commit);
     this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
     this.leaders.tell(commit);
     for (const event of commit.events) {
@@ -299,7 +330,9 @@ class PlaneRun {
       object: aNetwork({ subnet: '10.64.0.0/25', gateway: '10.64.0.1' }),
     });
     log.write({ action: 'create', kind: 'cluster', object: aCluster() });
-    const nodes = random.nextInt(2, 7);
+    if (scenario === 'operations') addLimitedUser(log);
+    // More nodes would only make the many operations of that scenario slower to simulate.
+    const nodes = scenario === 'operations' ? 2 : random.nextInt(2, 7);
     for (let at = 0; at < nodes; at += 1) this.machines.add();
     const services = hasStacks(scenario) ? 0 : random.nextInt(1, 4);
     for (let at = 0; at < services; at += 1) this.users.createService();
@@ -328,7 +361,7 @@ class PlaneRun {
     const { random, scheduler } = this;
     const ofVolume = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
     const { chance, fromMs, untilMs } = stack ? { ...AIM_AT_PHASE, ...AIM_AT_STACK[phase] } : ofVolume;
-    if (!random.chance(this.scenario === 'restores' ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
+    if (!random.chance(chance * (AIM_SHARES[this.scenario] ?? 1))) return;
     scheduler.schedule(random.nextInt(fromMs, untilMs), undefined, () => {
       const worker = this.machines.find(random.pick([sourceNodeId, targetNodeId || sourceNodeId]));
       if (this.isCalm || worker === undefined) return;

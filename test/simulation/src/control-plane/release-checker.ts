@@ -36,6 +36,8 @@ export class ReleaseChecker {
   private readonly begunCounts = new Map<string, number>();
   /** By stack: that count when a removal began that has succeeded. */
   private readonly removedAtCounts = new Map<string, number>();
+  /** The stack of each removal in progress. */
+  private readonly removals: string[] = [];
   /** A hotfix's image can also return with a rollback. */
   private readonly seenImages = new Set<string>();
 
@@ -50,8 +52,17 @@ export class ReleaseChecker {
     );
   }
 
-  /** Returns what to call if the removal reports success. */
-  removing(stack: string): () => void {
+  /** What a revision is to run. */
+  specsOf(id: string): readonly ServiceSpec[] {
+    return this.releases.get(id)?.specs ?? [];
+  }
+
+  isBeingRemoved(stack: string): boolean {
+    return this.removals.includes(stack);
+  }
+
+  /** Runs a removal, and checks the stack if that reports success. */
+  async removing(stack: string, remove: () => Promise<unknown>): Promise<void> {
     const { view, nowMs, mark } = this.truth;
     const [begunAtMs, count] = [nowMs(), this.begunCounts.get(stack) ?? 0];
     const services = this.servicesOf(stack);
@@ -62,18 +73,18 @@ export class ReleaseChecker {
           .map((task) => task.id),
       ),
     );
-    return () => {
-      mark('stack-removed', stack);
-      const isAlone = count === (this.begunCounts.get(stack) ?? 0);
-      const left = this.servicesOf(stack).find(({ id }) => isAlone || services.some((one) => one.id === id));
-      if (left !== undefined) this.report(`stack ${stack} is removed, and still has ${left.spec.annotations.name}`);
-      const running = containersIn(this.truth).find(
-        ({ taskId, isRunning, machine }) =>
-          isRunning && taskIds.has(taskId) && machine.isInTouchSince(begunAtMs - QUIET_MS),
-      );
-      if (running !== undefined) this.report(`stack ${stack} is removed, and task ${running.taskId} still runs`);
-      this.removedAtCounts.set(stack, count);
-    };
+    this.removals.push(stack);
+    await remove().finally(() => this.removals.splice(this.removals.indexOf(stack), 1));
+    mark('stack-removed', stack);
+    const isAlone = count === (this.begunCounts.get(stack) ?? 0);
+    const left = this.servicesOf(stack).find(({ id }) => isAlone || services.some((one) => one.id === id));
+    if (left !== undefined) this.report(`stack ${stack} is removed, and still has ${left.spec.annotations.name}`);
+    const running = containersIn(this.truth).find(
+      ({ taskId, isRunning, machine }) =>
+        isRunning && taskIds.has(taskId) && machine.isInTouchSince(begunAtMs - QUIET_MS),
+    );
+    if (running !== undefined) this.report(`stack ${stack} is removed, and task ${running.taskId} still runs`);
+    this.removedAtCounts.set(stack, count);
   }
 
   committed({ events }: CommitEvent): void {
@@ -132,11 +143,19 @@ export class ReleaseChecker {
     const target = this.releases.get(`${stack}/${restoredNumber}`)?.specs ?? [];
     const isPartial = cause === 'rollback' && user === '' && restoredNumber !== number - 2;
     const specs = {
-      deploy: this.files.get(watch?.token ?? '') ?? [],
+      deploy: this.files.get(watch?.token ?? '') ?? this.upgraded(stack, before),
       rollback: isPartial ? this.undone(`${stack}/${number - 1}`, before, target) : target,
       found: before,
     }[cause];
     this.releases.set(id, { begunAtMs: nowMs, specs, before, isPartial, isDisturbed: false, unmetAtMs: nowMs });
+  }
+
+  private upgraded(stack: string, before: readonly ServiceSpec[]): readonly ServiceSpec[] {
+    const { changes = [] } = this.truth.view().get('upgrade', stack)?.running ?? {};
+    return before.map((spec) => {
+      const image = changes.find(({ service }) => service === spec.annotations.name)?.after ?? imageOf(spec);
+      return { ...spec, task: { ...spec.task, container: { ...spec.task.container, image } } };
+    });
   }
 
   /**

@@ -10,6 +10,8 @@ export const SCENARIOS = {
   restores: { faultPeriodsMs: [15_000], engineFaultChances: [0, 0, 0.002] },
   /** A user deploys with backups, and restores the whole stack, whose volumes are on two nodes. */
   applications: { faultPeriodsMs: [8_000, 15_000], engineFaultChances: [0, 0, 0.002] },
+  /** A user deploys, upgrades, rolls back and restores a site. Most faults are aimed at the phases of that. */
+  operations: { faultPeriodsMs: [20_000], engineFaultChances: [0, 0, 0.002] },
   /** No faults of nodes but stalls, and no user who changes anything, so that any restart is a stall's. */
   stalls: { faultPeriodsMs: [6_000, 15_000], engineFaultChances: HARSH },
 } as const;
@@ -17,12 +19,13 @@ export const SCENARIOS = {
 export type Scenario = keyof typeof SCENARIOS;
 
 export function scenarioOf(seed: number): Scenario {
+  if (seed % 16 === 11) return 'operations';
   if (seed % 2 === 1) return 'services';
   if (seed % 16 === 6) return 'applications';
   if (seed % 8 === 4) return 'restores';
   return seed % 8 === 0 ? 'stalls' : 'stacks';
 }
 
-export function hasStacks(scenario: Scenario): scenario is 'stacks' | 'restores' | 'applications' {
+export function hasStacks(scenario: Scenario): scenario is Exclude<Scenario, 'services' | 'stalls'> {
   return scenario !== 'services' && scenario !== 'stalls';
 }

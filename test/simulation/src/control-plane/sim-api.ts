@@ -1,6 +1,6 @@
 import type { SeededRandom } from '@skep/base';
 import { OPERATOR_METHODS, type OperatorServices } from '@skep/manager/leadership';
-import { type CallContext, type RpcClient, RpcError } from '@skep/ports';
+import { type CallContext, type Caller, type RpcClient, RpcError } from '@skep/ports';
 import type { Findings, SimProcess, SimScheduler } from '@skep/testing/simulation';
 import type { PlaneLeaders } from './plane-leaders.ts';
 
@@ -17,6 +17,7 @@ export interface ApiClientDependencies {
   readonly process: SimProcess;
   readonly leaders: PlaneLeaders;
   readonly findings: Findings;
+  readonly caller: Caller;
 }
 
 interface Method {
@@ -27,7 +28,7 @@ interface Method {
 
 type Handlers = Readonly<Record<string, Record<string, (request: unknown, context: CallContext) => Promise<unknown>>>>;
 
-/** The operator API as an admin reaches it through a manager that forwards each call to the leader. */
+/** The operator API as a user reaches it through a manager that forwards each call to the leader. */
 export function createApiClient(parts: ApiClientDependencies): ApiClient {
   const services = Object.entries(OPERATOR_METHODS).map(([service, rows]) => {
     const methods = Object.entries<{ readonly effect: string }>(rows).map(([name, { effect }]) => [
@@ -41,7 +42,7 @@ export function createApiClient(parts: ApiClientDependencies): ApiClient {
 }
 
 function call(parts: ApiClientDependencies, method: Method, request: unknown, deadlineMs: number): Promise<unknown> {
-  const { scheduler, random, process, leaders, findings } = parts;
+  const { scheduler, random, process, leaders, findings, caller } = parts;
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   const ended = new AbortController();
   const deadline = scheduler.schedule(deadlineMs, process, () => {
@@ -60,7 +61,7 @@ function call(parts: ApiClientDependencies, method: Method, request: unknown, de
     const code = method.isRead ? 'unavailable' : 'unknown';
     leader.process.onDeath(() => answer(() => reject(new RpcError(code, 'The leader was lost during the call.'))));
     scheduler.schedule(random.nextFloat() * TRANSIT_MS_MAX, leader.process, () => {
-      const context = { caller: { kind: 'local' }, signal: ended.signal, remoteAddress: 'local' } as const;
+      const context = { caller, signal: ended.signal, remoteAddress: 'local' };
       (leader.api as unknown as Handlers)[method.service]?.[method.name]?.(request, context).then(
         (response) => answer(() => resolve(response)),
         (error: unknown) => {

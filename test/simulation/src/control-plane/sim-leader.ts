@@ -16,6 +16,8 @@ import { type Clock, type Logger, ownCall, type Random, type Runnable, type Sign
 import type { SimProcess } from '@skep/testing/simulation';
 import type { TermStore } from './sim-log.ts';
 import { SimPool } from './sim-pool.ts';
+import { withProxy } from './sim-proxy.ts';
+import type { SimRegistry } from './sim-registry.ts';
 import type { LeaderContact } from './sim-session.ts';
 import type { SimWorker } from './sim-worker.ts';
 
@@ -45,6 +47,7 @@ export interface SimLeaderDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly registry: SimRegistry;
   readonly machineOf: (nodeId: string) => SimWorker | undefined;
 }
 
@@ -58,7 +61,7 @@ export interface SimLeader extends LeaderContact {
 }
 
 /** Wires one term's operator API and components, as a manager's process does. */
-export function createLeader({ process, machineOf, ...parts }: SimLeaderDependencies): SimLeader {
+export function createLeader({ process, machineOf, registry, ...parts }: SimLeaderDependencies): SimLeader {
   const { store } = parts;
   const pool = new SimPool({ selfNodeId: NODE_ID, nodes: () => store.view.list('node'), process, machineOf });
   const leading = {
@@ -87,7 +90,8 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     listEngineVolumes: (signal) => listEngineVolumes(pool, signal),
     isNetworkApplied: () => dispatcher().isNetworkApplied,
     proxyIndexes: () => leading.dispatcher.current()?.proxyIndexes(),
-    askNode: (...question) => dispatcher().ask(...question),
+    askNode: async (nodeId, inquiry, ...limits) =>
+      inquiry.kind === 'find-image' ? registry.find(inquiry.image) : dispatcher().ask(nodeId, inquiry, ...limits),
     leaderClient: () => undefined,
     productVersion: '0.0.0',
     dashboardPort: undefined,
@@ -100,9 +104,10 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     ...{ watchUsage: unsimulated, dialNode: unsimulated, dialDockerApi: unsimulated, repositoryUpkeep: unsimulated },
   });
   const series = { record: async (): Promise<void> => undefined, lastHour: unsimulated };
+  const proxied = withProxy(api, store.view, () => clock.wallTimeMs());
   const all = createLeaderComponents(
     { ...parts, signer, metrics: METRICS },
-    { ...shared, api, leading, nodeId: NODE_ID, images: IMAGES, history: { series } },
+    { ...shared, api: proxied, leading, nodeId: NODE_ID, images: IMAGES, history: { series } },
   );
   const leftOut = all.map(({ name }) => name).filter((name) => name in NOT_SIMULATED);
   return { process, store, api, dispatcher, leftOut, components: all.filter(({ name }) => !leftOut.includes(name)) };

@@ -1,8 +1,8 @@
 import type { SeededRandom } from '@skep/base';
 import type { Dependencies, DependencyCondition, ServiceSpec } from '@skep/contracts';
 import type { StackRequest } from '@skep/deploy';
-import { emptyServiceSpec, STACK_LABEL, toBackupRetention } from '@skep/objects';
-import { BROKEN_IMAGES, MOUNT_TARGETS } from './sim-image.ts';
+import { emptyServiceSpec, STACK_LABEL, toBackupRetention, UPGRADE_LABELS } from '@skep/objects';
+import { BROKEN_IMAGES, digestOf, MOUNT_TARGETS } from './sim-image.ts';
 
 const EDITS = ['image', 'image', 'image', 'break', 'break', 'rename', 'rename', 'scale', 'agent'] as const;
 
@@ -19,6 +19,8 @@ export class StackFile {
   readonly stack: string;
   readonly volume: string;
   readonly spool: string | undefined;
+  /** Otherwise a flag of each deploy chooses it. */
+  readonly declaresWayBack: boolean = false;
   protected readonly random: SeededRandom;
   private readonly failureAction: 'pause' | 'rollback';
   private readonly hasSchedule: boolean;
@@ -140,6 +142,38 @@ export class ApplicationFile extends StackFile {
       },
       { ...web, dependsOn: after('migrate', 'completed') },
     ]);
+  }
+}
+
+/** An application with a route, whose images follow their tags. Each version of the file declares a way back anew. */
+export class SiteFile extends ApplicationFile {
+  override readonly declaresWayBack = true;
+
+  override edit(): { readonly edit: string; readonly request: StackRequest } {
+    const broken = this.count === 0 ? undefined : this.random.pick([undefined, undefined, 'web', 'migrate']);
+    return { edit: broken ? 'break' : 'image', request: this.toSite(broken) };
+  }
+
+  override renew(): StackRequest {
+    return this.toSite(undefined);
+  }
+
+  private toSite(brokenName: string | undefined): StackRequest {
+    const wayBack = this.random.pick([undefined, 'rollback', 'restore']);
+    const route = { host: 'shop.test', path: '', tls: 'off', stripPrefix: false, allowedAddresses: [] } as const;
+    const specs = super.renew().desired.services.map(({ spec }): ServiceSpec => {
+      const { annotations, task } = spec;
+      const tag = task.container.image;
+      const image = `${tag}@${digestOf(0, tag.startsWith(`${brokenName}:`))}`;
+      const labels = { ...annotations.labels, ...(wayBack && { [UPGRADE_LABELS.onFailure]: wayBack }) };
+      return {
+        ...spec,
+        annotations: { ...annotations, labels },
+        task: { ...task, container: { ...task.container, image } },
+        ...(tag.startsWith('web:') && { routes: { items: [route] } }),
+      };
+    });
+    return requestOf(this.stack, specs);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { wholeOperation } from '@skep/manager/leadership';
-import { isTerminal } from '@skep/objects';
+import { isTerminal, resolveReplicas } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
 import { containersIn, imagesIn, type PlaneTruth, QUIET_MS, textIn } from './plane-truth.ts';
 import { BROKEN_IMAGES, isMigration, MISSING_IMAGE } from './sim-image.ts';
@@ -106,6 +106,7 @@ export class StackRestoreChecker {
     restored.texts.set(name, backupId ? this.backups.dataOf(backupId, name) : (this.replaced.texts.get(name) ?? ''));
   }
 
+  /** `number` is unset if the running revision is to stay, and `backupId` is empty in an undo. */
   private releaseOf(operation: VolumeOperation): { readonly number?: number; readonly backupId: string } {
     const { parameters } = wholeOperation(this.truth.view(), operation);
     return JSON.parse(parameters['release'] ?? '') as ReturnType<typeof this.releaseOf>;
@@ -172,6 +173,7 @@ export class StackRestoreChecker {
     const isAtRest = hasEnded && view.list('pin').every(({ operation }) => operation === undefined);
     const stopped = (isAtRest ? view.list('service') : []).filter(
       ({ id, spec }) =>
+        resolveReplicas(spec.mode) !== 0 &&
         !isMigration(spec.task.container.image) &&
         // A task that cannot pull its image ends at once, and the next one is created only after the back-off.
         spec.task.container.image !== MISSING_IMAGE &&
@@ -202,5 +204,3 @@ export class StackRestoreChecker {
     this.truth.findings.report('stack-restores', text);
   }
 }
-
-/** `number` is unset if the running revision is to stay, and `backupId` is empty in an undo. */
