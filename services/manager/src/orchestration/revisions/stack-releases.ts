@@ -99,7 +99,10 @@ export class RevisionReleases implements StackReleases {
 
   async awaitVerdict(operation: StackOperation, signal: AbortSignal): Promise<StackRevision | undefined> {
     const last = (): StackRevision | undefined => this.revisionsBy(operation).at(-1);
-    await this.waitUntil(signal, () => last()?.watch === undefined);
+    // A deploy that has taken over suspends the verdict, and its backup waits for this restore to end.
+    const isAwaited = (): boolean =>
+      runningOperationOf(this.dependencies.store.view, operation.name)?.phase === 'backing-up';
+    await this.waitUntil(signal, () => last()?.watch === undefined || isAwaited());
     return last();
   }
 
