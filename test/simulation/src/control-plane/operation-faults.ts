@@ -5,19 +5,18 @@ import type { CommitEvent } from '@skep/store';
 import type { SimScheduler } from '@skep/testing/simulation';
 import type { PlaneTruth } from './plane-truth.ts';
 
-const LEADER_CHANCE = 0.4;
-/** A cancellation in an early phase keeps the operation from the later ones, so it is rarer there. */
-const CANCEL_CHANCES: Readonly<Record<OperationPhase, number>> = {
-  preparing: 0.08,
-  'backing-up': 0.06,
-  closing: 0.15,
-  releasing: 0.25,
-  'rolling-back': 0.5,
-  restoring: 0.35,
-  ended: 0,
+/** Few operations reach the later phases, and a fault in an early one can end them, so those get fewer. */
+const CHANCES: Readonly<Record<OperationPhase, { readonly leader: number; readonly cancel: number }>> = {
+  preparing: { leader: 0.15, cancel: 0.08 },
+  'backing-up': { leader: 0.2, cancel: 0.08 },
+  closing: { leader: 0.4, cancel: 0.2 },
+  releasing: { leader: 0.4, cancel: 0.25 },
+  'rolling-back': { leader: 0.6, cancel: 0.5 },
+  restoring: { leader: 0.6, cancel: 0.4 },
+  ended: { leader: 0, cancel: 0 },
 };
 /** The shortest delays hit the writes with which a phase begins. */
-const DELAYS_MS_MAX = [30, 200, 1_500, 4_000];
+const DELAYS_MS_MAX = [30, 200, 1_000, 3_000];
 const LOCK_CHANCE = 0.1;
 const LOCK_DELAY_MS_MAX = 500;
 /** The longer one outlasts a backup's patience while the routes are closed. */
@@ -67,8 +66,8 @@ export class OperationFaults {
       if (random.chance(chance))
         scheduler.schedule(random.nextFloat() * delayMsMax, undefined, () => isAiming() && act());
     };
-    maybe(LEADER_CHANCE, random.pick(DELAYS_MS_MAX), killLeader);
-    maybe(CANCEL_CHANCES[phase], random.pick(DELAYS_MS_MAX), () => cancel(stack));
+    maybe(CHANCES[phase].leader, random.pick(DELAYS_MS_MAX), killLeader);
+    maybe(CHANCES[phase].cancel, random.pick(DELAYS_MS_MAX), () => cancel(stack));
     if (phase === 'backing-up') maybe(LOCK_CHANCE, LOCK_DELAY_MS_MAX, () => this.lockRepository());
   }
 

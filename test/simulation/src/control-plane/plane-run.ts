@@ -81,6 +81,8 @@ const AIM_SHARES: Partial<Record<Scenario, number>> = { restores: 0.1, operation
 /** The longer one outlasts an operation's patience with a node. */
 const AIMED_CUT_MS = [10_000, 150_000];
 const COMMAND_PERIOD_MS = 4_000;
+/** The user of the scenario `operations` mostly waits for the last command, so the next one may follow sooner. */
+const OPERATIONS_PERIOD_MS = 1_000;
 
 const STALL_MS_MIN = 1_000;
 /** Half of the stalls end while the replacements are starting. */
@@ -339,7 +341,8 @@ class PlaneRun {
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
     if (scenario === 'stalls') return;
-    if (hasStacks(scenario)) this.plan(COMMAND_PERIOD_MS, () => this.stackUsers.act(scenario));
+    const periodMs = scenario === 'operations' ? OPERATIONS_PERIOD_MS : COMMAND_PERIOD_MS;
+    if (hasStacks(scenario)) this.plan(periodMs, () => this.stackUsers.act(scenario));
     else this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
     this.plan(this.faultPeriodMs * (hasStacks(scenario) ? 12 : 4), () => this.volumes.disturb());
     this.plan(DRAIN_DOWN_PERIOD_MS, () => this.drainDownNode());

@@ -1,3 +1,5 @@
+import type { Service, StackRevision } from '@skep/contracts';
+import { stackOf } from '@skep/deploy';
 import { TASK_ID_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Findings } from '@skep/testing/simulation';
@@ -42,6 +44,19 @@ export function machineIn({ machines }: Pick<PlaneTruth, 'machines'>, nodeId: st
 /** What a node's engine has in a volume. */
 export function textIn(truth: PlaneTruth, nodeId: string, name: string): string | undefined {
   return machineIn(truth, nodeId)?.engineApi.disk.volumes.get(name);
+}
+
+export function servicesIn({ view }: PlaneTruth, stack: string): readonly Service[] {
+  return view()
+    .list('service')
+    .filter((service) => stackOf(service) === stack);
+}
+
+export function newestIn({ view }: PlaneTruth, stack: string): StackRevision | undefined {
+  const revisions = view()
+    .list('revision')
+    .filter((revision) => revision.stack === stack);
+  return revisions.toSorted((a, b) => b.number - a.number)[0];
 }
 
 /** The images of all services. */

@@ -1,8 +1,8 @@
-import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import type { ServiceSpec, StackRevision } from '@skep/contracts';
 import { type StackRequest, stackOf } from '@skep/deploy';
 import { isTerminal, resolveReplicas } from '@skep/objects';
 import type { CommitEvent, EventOf } from '@skep/store';
-import { containersIn, type PlaneTruth, QUIET_MS } from './plane-truth.ts';
+import { containersIn, newestIn, type PlaneTruth, QUIET_MS, servicesIn } from './plane-truth.ts';
 import { isBroken, isMigration } from './sim-image.ts';
 
 /** A verdict and a task's end that are proposed within this time of each other can be committed in either order. */
@@ -65,7 +65,7 @@ export class ReleaseChecker {
   async removing(stack: string, remove: () => Promise<unknown>): Promise<void> {
     const { view, nowMs, mark } = this.truth;
     const [begunAtMs, count] = [nowMs(), this.begunCounts.get(stack) ?? 0];
-    const services = this.servicesOf(stack);
+    const services = servicesIn(this.truth, stack);
     const taskIds = new Set(
       services.flatMap(({ id }) =>
         view()
@@ -77,7 +77,7 @@ export class ReleaseChecker {
     await remove().finally(() => this.removals.splice(this.removals.indexOf(stack), 1));
     mark('stack-removed', stack);
     const isAlone = count === (this.begunCounts.get(stack) ?? 0);
-    const left = this.servicesOf(stack).find(({ id }) => isAlone || services.some((one) => one.id === id));
+    const left = servicesIn(this.truth, stack).find(({ id }) => isAlone || services.some((one) => one.id === id));
     if (left !== undefined) this.report(`stack ${stack} is removed, and still has ${left.spec.annotations.name}`);
     const running = containersIn(this.truth).find(
       ({ taskId, isRunning, machine }) =>
@@ -115,7 +115,7 @@ export class ReleaseChecker {
   private noteService(event: EventOf<'service'>): void {
     const { object: service } = event;
     const stack = stackOf(service) ?? '';
-    const newest = this.newestOf(stack);
+    const newest = newestIn(this.truth, stack);
     const release = this.releases.get(newest?.id ?? '');
     const { name } = service.spec.annotations;
     const [before, after] = [event.action === 'updated' ? imageOf(event.previous.spec) : '', imageOf(service.spec)];
@@ -139,7 +139,7 @@ export class ReleaseChecker {
   private begun({ id, stack, number, cause, user, watch, restoredNumber }: StackRevision): void {
     const nowMs = this.truth.nowMs();
     if (user !== '') this.begunCounts.set(stack, (this.begunCounts.get(stack) ?? 0) + 1);
-    const before = this.servicesOf(stack).flatMap(({ spec, retiring }) => (retiring === true ? [] : [spec]));
+    const before = this.stayingSpecsOf(stack);
     const target = this.releases.get(`${stack}/${restoredNumber}`)?.specs ?? [];
     const isPartial = cause === 'rollback' && user === '' && restoredNumber !== number - 2;
     const specs = {
@@ -174,21 +174,26 @@ export class ReleaseChecker {
     });
   }
 
-  private changed({ id, stack, number, cause, state, error }: StackRevision, previous: StackRevision): void {
+  private changed(revision: StackRevision, previous: StackRevision): void {
+    const { id, stack, number, cause, state, error, incomplete } = revision;
     const release = this.releases.get(id);
     if (release === undefined || cause === 'found') return;
     const { mark, nowMs } = this.truth;
     mark(`${cause}-${state}`, `${id} ${error}`);
     const subject = `the ${cause} ${id} has ${state}, although`;
+    if (incomplete === true) release.specs = this.stayingSpecsOf(stack);
     if (state === 'converging') release.unmetAtMs = nowMs();
     if (state === 'succeeded' && !release.isDisturbed) {
       const unmet = this.findUnmet(release.specs, true) ?? this.findSurplus(stack, release);
       if (unmet !== undefined) this.report(`${subject} ${unmet}`);
     }
+    // The operation may have ended in the same commit.
+    const { running, ended } = this.truth.view().get('upgrade', stack) ?? {};
+    if ((running ?? ended?.items[0])?.isCancelled === true) return;
     if (state === 'failed' && previous.state === 'converging' && nowMs() - release.unmetAtMs > QUIET_MS) {
       this.report(`${subject} the engines have run it for ${QUIET_MS} ms without a fault: ${error}`);
     }
-    if (state === 'superseded' && !release.isDisturbed && this.newestOf(stack)?.number === number) {
+    if (state === 'superseded' && !release.isDisturbed && newestIn(this.truth, stack)?.number === number) {
       this.report(`the ${cause} ${id} is superseded, although nobody has changed the stack: ${error}`);
     }
   }
@@ -222,25 +227,14 @@ export class ReleaseChecker {
 
   private findSurplus(stack: string, { specs, isPartial }: Release): string | undefined {
     const names = specs.map(({ annotations }) => annotations.name);
-    const surplus = this.servicesOf(stack).find(
+    const surplus = servicesIn(this.truth, stack).find(
       ({ spec, retiring }) => !names.includes(spec.annotations.name) && !(isPartial && retiring),
     );
     return surplus && `${surplus.spec.annotations.name} is still there`;
   }
 
-  private servicesOf(stack: string): readonly Service[] {
-    return this.truth
-      .view()
-      .list('service')
-      .filter((service) => stackOf(service) === stack);
-  }
-
-  private newestOf(stack: string): StackRevision | undefined {
-    const revisions = this.truth
-      .view()
-      .list('revision')
-      .filter((revision) => revision.stack === stack);
-    return revisions.toSorted((a, b) => b.number - a.number)[0];
+  private stayingSpecsOf(stack: string): readonly ServiceSpec[] {
+    return servicesIn(this.truth, stack).flatMap(({ spec, retiring }) => (retiring === true ? [] : [spec]));
   }
 
   private report(text: string): void {

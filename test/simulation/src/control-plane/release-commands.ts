@@ -1,10 +1,10 @@
 import type { SeededRandom } from '@skep/base';
 import type { Operation, SubmitDeployRequest } from '@skep/contracts';
-import { type DeployOptions, deployStack, type StackRequest, type Stacks, stackOf } from '@skep/deploy';
+import { type DeployOptions, deployStack, type StackRequest, type Stacks } from '@skep/deploy';
 import { READ } from '@skep/deploy/control';
 import type { Clock } from '@skep/ports';
 import { FOREIGN_SERVICE } from './limited-user.ts';
-import type { PlaneTruth } from './plane-truth.ts';
+import { type PlaneTruth, servicesIn } from './plane-truth.ts';
 import type { ReleaseChecker } from './release-checker.ts';
 import type { ApiClient } from './sim-api.ts';
 import { isMigration } from './sim-image.ts';
@@ -109,11 +109,9 @@ export class ReleaseCommands {
 
   /** "service update --image" */
   async hotfix({ stack }: StackFile): Promise<void> {
-    const { api, random, view } = this.parts;
+    const { api, random } = this.parts;
     const { id } = random.pick(
-      view()
-        .list('service')
-        .filter((service) => stackOf(service) === stack && !isMigration(service.spec.task.container.image)),
+      servicesIn(this.parts, stack).filter(({ spec }) => !isMigration(spec.task.container.image)),
     );
     const { spec, meta } = (await api.Control.getService({ reference: id }, READ)).service;
     this.count += 1;

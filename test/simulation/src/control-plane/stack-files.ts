@@ -150,7 +150,7 @@ export class SiteFile extends ApplicationFile {
   override readonly declaresWayBack = true;
 
   override edit(): { readonly edit: string; readonly request: StackRequest } {
-    const broken = this.count === 0 ? undefined : this.random.pick([undefined, undefined, 'web', 'migrate']);
+    const broken = this.count === 0 ? undefined : this.random.pick([undefined, 'web', 'migrate']);
     return { edit: broken ? 'break' : 'image', request: this.toSite(broken) };
   }
 
@@ -159,7 +159,7 @@ export class SiteFile extends ApplicationFile {
   }
 
   private toSite(brokenName: string | undefined): StackRequest {
-    const wayBack = this.random.pick([undefined, 'rollback', 'restore']);
+    const wayBack = this.random.pick([undefined, 'rollback', 'restore', 'restore']);
     const route = { host: 'shop.test', path: '', tls: 'off', stripPrefix: false, allowedAddresses: [] } as const;
     const specs = super.renew().desired.services.map(({ spec }): ServiceSpec => {
       const { annotations, task } = spec;

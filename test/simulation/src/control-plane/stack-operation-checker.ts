@@ -1,9 +1,9 @@
-import type { Operation, Service, StackRevision } from '@skep/contracts';
+import type { Operation, Service } from '@skep/contracts';
 import { stackOf } from '@skep/deploy';
 import { resolveReplicas } from '@skep/objects';
 import type { CommitEvent, EventOf } from '@skep/store';
 import { findExcess } from './limited-user.ts';
-import { containersIn, type PlaneTruth } from './plane-truth.ts';
+import { containersIn, newestIn, type PlaneTruth, servicesIn } from './plane-truth.ts';
 import type { ReleaseChecker } from './release-checker.ts';
 import { BROKEN_IMAGES, isMigration } from './sim-image.ts';
 
@@ -119,7 +119,7 @@ export class StackOperationChecker {
     }
     if (now === undefined) return;
     const pins = this.truth.view().list('pin');
-    const mounted = this.servicesOf(stack).flatMap(({ spec }) =>
+    const mounted = servicesIn(this.truth, stack).flatMap(({ spec }) =>
       spec.task.container.mounts.map(({ source }) => source),
     );
     this.latest.set(stack, {
@@ -136,8 +136,6 @@ export class StackOperationChecker {
     const { kind, outcome, onFailure = 'none', revision, summary, error, isCancelled } = operation;
     const { mark, view } = this.truth;
     mark(`${kind}-ended-${outcome}`, `${stack} ${summary} ${error}`);
-    const stateOf = (number: number): StackRevision['state'] | undefined =>
-      view().get('revision', `${stack}/${number}`)?.state;
     const subject = `a ${kind} of ${stack} ends as ${outcome}, although`;
     const after = this.describeServices(stack);
     if (outcome === 'not-started' && !run.isDisturbed && after !== run.before)
@@ -145,11 +143,11 @@ export class StackOperationChecker {
     if (outcome === 'not-started' && run.operation.submission && !isCancelled && /client/.test(summary))
       this.report(`${subject} it no longer needed its client`);
     if (revision === undefined) return;
-    const [own, next] = [stateOf(revision), stateOf(revision + 1)];
+    const [own, newest] = [view().get('revision', `${stack}/${revision}`)?.state, newestIn(this.truth, stack)?.state];
     if (own === 'failed') mark(`${kind}-failed-with-${onFailure}`, stack);
     if (outcome === 'succeeded' && own !== 'succeeded') this.report(`${subject} its revision is ${own}`);
-    if ((outcome === 'rolled-back' || outcome === 'restored') && (own !== 'failed' || next !== 'succeeded'))
-      this.report(`${subject} its revision is ${own}, and the next one ${next}`);
+    if ((outcome === 'rolled-back' || outcome === 'restored') && (own !== 'failed' || newest !== 'succeeded'))
+      this.report(`${subject} its revision is ${own}, and the newest ${newest}`);
   }
 
   /** Whatever still has services or data to write must belong to its stack's operation in progress. */
@@ -168,18 +166,11 @@ export class StackOperationChecker {
   }
 
   private describeServices(stack: string): string {
-    return this.servicesOf(stack)
+    return servicesIn(this.truth, stack)
       .filter(({ retiring }) => retiring !== true)
       .map(({ spec }) => `${spec.annotations.name}=${resolveReplicas(spec.mode)}x${imageOf({ spec })}`)
       .sort()
       .join();
-  }
-
-  private servicesOf(stack: string): readonly Service[] {
-    return this.truth
-      .view()
-      .list('service')
-      .filter((service) => stackOf(service) === stack);
   }
 
   private stackOfService(id: string): string {

@@ -25,7 +25,7 @@ interface Restore extends Record<Side, Version> {
   readonly begunAtMs: number;
   /** It has written a revision, so the former code changes no more. */
   hasReleased: boolean;
-  /** A user has chosen a new image since it began. */
+  /** A user has chosen a new image, or a rollback, since it began. */
   isOvertaken: boolean;
   hasEnded: boolean;
 }
@@ -58,6 +58,8 @@ export class StackRestoreChecker {
         this.migratedAtMs.set(image, this.migratedAtMs.get(image) ?? this.truth.wallTimeMs());
       }
       if (event.kind === 'service') this.noteImage(event.object.spec.task.container.image);
+      const isRollback = event.kind === 'upgrade' && event.object.running?.kind === 'rollback';
+      if (isRollback && this.restore !== undefined) this.restore.isOvertaken = true;
       const isRelease = event.kind === 'revision' && event.object.restoredData?.operationId === this.restore?.id;
       if (isRelease && this.restore !== undefined) this.restore.hasReleased = true;
     }

@@ -1,8 +1,8 @@
 import { messageOf, type SeededRandom } from '@skep/base';
-import { DeployError, removeStacks, stackOf } from '@skep/deploy';
+import { DeployError, removeStacks } from '@skep/deploy';
 import { READ } from '@skep/deploy/control';
 import { type Clock, RpcError } from '@skep/ports';
-import { machineIn, type PlaneTruth } from './plane-truth.ts';
+import { machineIn, newestIn, type PlaneTruth, servicesIn } from './plane-truth.ts';
 import type { ReleaseChecker } from './release-checker.ts';
 import { GivenUp, type ReleaseCommands } from './release-commands.ts';
 import type { ApiClient } from './sim-api.ts';
@@ -25,13 +25,17 @@ const COMMANDS = {
   ],
   operations: [
     ...(['deploy', 'deploy', 'deploy', 'deployWithBackup', 'deployAsLimitedUser', 'rollback', 'hotfix'] as const),
-    ...(['upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'restoreStack', 'backUpStack'] as const),
-    ...(['rollBackWithData', 'cancelOperation', 'reopen', 'reopen'] as const),
+    ...(['upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'restoreStack', 'backUpStack'] as const),
+    ...(['rollBackWithData', 'cancelOperation', 'reopen'] as const),
   ],
 } as const;
+type Command = (typeof COMMANDS)[keyof typeof COMMANDS][number];
+
 const FILES = { stacks: StackFile, restores: StackFile, applications: ApplicationFile, operations: SiteFile };
 /** The chance that an application's user does not wait for the operation or deploy in progress. */
 const IMPATIENCE_CHANCE = 0.05;
+/** Only a stack that works can be upgraded, and only open routes can close, so its user soon sees to both. */
+const REMEDY_CHANCE = 0.7;
 const DEPLOYS_AT_ONCE_MAX = 3;
 const NEVER = new AbortController().signal;
 
@@ -79,10 +83,9 @@ export class StackUsers {
     if (scenario === 'restores' && isBusy) return;
     if (scenario === 'applications' && (isBusy || this.running.size > 0) && !random.chance(IMPATIENCE_CHANCE)) return;
     if (scenario === 'operations' && this.isOperating(file) && !random.chance(IMPATIENCE_CHANCE)) return;
-    const isDeployed = view()
-      .list('service')
-      .some((service) => stackOf(service) === file.stack);
-    const command = isDeployed ? random.pick<(typeof COMMANDS)[typeof scenario][number]>(COMMANDS[scenario]) : 'deploy';
+    const isDeployed = servicesIn(this.parts, file.stack).length > 0;
+    const remedy = scenario === 'operations' && random.chance(REMEDY_CHANCE) ? this.findRemedy(file) : undefined;
+    const command = isDeployed ? (remedy ?? random.pick<Command>(COMMANDS[scenario])) : 'deploy';
     const deployCount = [...this.running].filter((one) => one.command === 'deploy').length;
     if (command === 'deploy' && deployCount >= DEPLOYS_AT_ONCE_MAX) return;
     this.start(command, file.stack, async () => {
@@ -110,6 +113,11 @@ export class StackUsers {
   private isOperating({ stack, volume }: StackFile): boolean {
     const view = this.parts.view();
     return (view.get('upgrade', stack)?.running ?? view.get('pin', volume)?.operation) !== undefined;
+  }
+
+  private findRemedy({ stack }: StackFile): 'reopen' | 'repair' | undefined {
+    if (this.parts.view().get('maintenance', stack) !== undefined) return 'reopen';
+    return newestIn(this.parts, stack)?.state === 'succeeded' ? undefined : 'repair';
   }
 
   private start(command: string, stack: string, run: () => Promise<unknown>): void {
