@@ -1,7 +1,15 @@
 // Decides what follows the verdict on an operation's release, and says where that leaves the stack.
 import { nameSome } from '@skep/base';
 import type { Operation, StackRevision, VolumeOperation } from '@skep/contracts';
-import { adviseOnData, DATA_NOTE, describeTarget, endsByItself, rolledBackImagesOf, routesOf } from '@skep/objects';
+import {
+  adviseOnData,
+  DATA_NOTE,
+  describeTarget,
+  endsByItself,
+  resolveDependencies,
+  rolledBackImagesOf,
+  routesOf,
+} from '@skep/objects';
 import { type ReleaseVerdict, withRolledBackImages } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import { changedNames, nameOf } from '../../state/revision-content.ts';
@@ -40,7 +48,7 @@ export function followRelease(draft: StackDraft, verdict?: Pick<ReleaseVerdict, 
   followRollback(draft, release);
 }
 
-const NOT_ALONE = 'The release is not rolled back, because its new version has run, and may have changed the data.';
+const NOT_ALONE = 'The release is not rolled back, because its new version may have changed the data.';
 
 /** The rollback that the leader has started for a failed release. */
 export function automaticRollbackOf(revisions: readonly StackRevision[], number = 0): StackRevision | undefined {
@@ -163,7 +171,10 @@ function isClosed({ view, stack, services }: StackDraft): boolean {
  * Whether the stack has data, and a task of the release may have run. Work that ends by itself stands for a database
  * outside the stack. A task counts once it has a node, because it can then start at any moment.
  */
-function mayHaveNewerData({ view, stack, services, revisions }: StackDraft, release: StackRevision): boolean {
+function mayHaveNewerData(
+  { view, stack, services, revisions, operation }: StackDraft,
+  release: StackRevision,
+): boolean {
   const hasData =
     view.list('pin').some((pin) => pin.stack === stack && servicesMounting(view, pin.id).length > 0) ||
     services.some((one) => one.spec.schedule === undefined && endsByItself(one, view.list('service')));
@@ -173,7 +184,13 @@ function mayHaveNewerData({ view, stack, services, revisions }: StackDraft, rele
       changed.has(nameOf(one)) &&
       view.tasksOfService(one.id).some(({ specVersion, nodeId }) => specVersion >= one.specVersion && nodeId !== ''),
   );
-  return hasData && hasRun;
+  // Unless its tasks have waited in vain for a node, they can still start while the rollback is written. So can one
+  // that waits for a dependency, as soon as that has gone back.
+  const mayYetRun =
+    operation?.isCancelled === true ||
+    release.incomplete === true ||
+    services.some((one) => changed.has(nameOf(one)) && resolveDependencies(one.spec).length > 0);
+  return hasData && (hasRun || mayYetRun);
 }
 
 /** Keeps later upgrades and deploys from installing an image that an upgrade has taken back. */
