@@ -6,7 +6,7 @@ import type {
   VolumeOperationsMethods,
 } from '@skep/contracts';
 import { durationText } from '@skep/objects';
-import type { ReleaseVerdict, Timeline } from '@skep/orchestration';
+import { isChangedByOthers, type ReleaseVerdict, type Timeline } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
 import { writeOf } from '@skep/store';
 import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
@@ -176,7 +176,9 @@ export class OperationRunner {
     else if (watch === undefined) {
       if (operation === undefined) recordServiceRollbacks(draft);
     } else if (operation?.stopReason !== undefined && operation.phase !== 'restoring') {
-      if (newest.cause === 'deploy') fail(draft, operation.stopReason);
+      // The way back would undo a hotfix that no verdict has seen yet.
+      const isOvertaken = watch.release?.services.some((one) => isChangedByOthers(draft.view, one)) === true;
+      if (newest.cause === 'deploy' && !isOvertaken) fail(draft, operation.stopReason);
       else draft.supersede(operation.stopReason);
     } else if (newest === this.parts.store.view.get('revision', newest.id)) {
       const judge = new ReleaseJudge(draft, this.parts.routeChecks);
