@@ -5,22 +5,28 @@ import type { CommitEvent } from '@skep/store';
 import type { SimScheduler } from '@skep/testing/simulation';
 import type { PlaneTruth } from './plane-truth.ts';
 
-/** Few operations reach the later phases, and a fault in an early one can end them, so those get fewer. */
-const CHANCES: Readonly<Record<OperationPhase, { readonly leader: number; readonly cancel: number }>> = {
-  preparing: { leader: 0.15, cancel: 0.08 },
-  'backing-up': { leader: 0.2, cancel: 0.08 },
-  closing: { leader: 0.4, cancel: 0.2 },
-  releasing: { leader: 0.4, cancel: 0.25 },
-  'rolling-back': { leader: 0.6, cancel: 0.5 },
-  restoring: { leader: 0.6, cancel: 0.4 },
-  ended: { leader: 0, cancel: 0 },
+const LEADER_CHANCE = 0.9;
+/** A cancellation in an early phase keeps the operation from the later ones, so it is rarer there. */
+const CANCEL_CHANCES: Readonly<Record<OperationPhase, number>> = {
+  preparing: 0.2,
+  'backing-up': 0.25,
+  closing: 0.4,
+  releasing: 0.6,
+  'rolling-back': 1,
+  restoring: 1,
+  ended: 0,
 };
+/** Scales those chances once the fault has met the kind and phase, so that a few runs meet all of them. */
+const REPEAT_SHARE = 0.3;
 /** The shortest delays hit the writes with which a phase begins. */
 const DELAYS_MS_MAX = [30, 200, 1_000, 3_000];
 const LOCK_CHANCE = 0.1;
 const LOCK_DELAY_MS_MAX = 500;
 /** The longer one outlasts a backup's patience while the routes are closed. */
 const LOCK_MS = [8_000, 45_000];
+
+/** A new leader has found the operation in a phase, or a cancellation was stored in it. */
+type Fault = 'inherited' | 'cancelled';
 
 interface Dependencies extends PlaneTruth {
   readonly scheduler: SimScheduler;
@@ -34,6 +40,7 @@ interface Dependencies extends PlaneTruth {
 /** Aims faults at the phases of the stacks' operations, and marks each kind and phase that a fault has met. */
 export class OperationFaults {
   private readonly parts: Dependencies;
+  private readonly metMarks = new Set<string>();
 
   constructor(parts: Dependencies) {
     this.parts = parts;
@@ -55,19 +62,22 @@ export class OperationFaults {
     for (const { id, running } of this.parts.view().list('upgrade')) if (running) this.met('inherited', id, running);
   }
 
-  private met(fault: string, stack: string, { kind, phase }: Operation): void {
-    this.parts.mark(`${kind}-${fault}-${phase}`, stack);
+  private met(fault: Fault, stack: string, operation: Operation): void {
+    this.metMarks.add(markOf(fault, operation));
+    this.parts.mark(markOf(fault, operation), stack);
   }
 
-  private maybeAim(stack: string, { phase }: Operation): void {
+  private maybeAim(stack: string, operation: Operation): void {
+    const { phase } = operation;
     const { random, scheduler, isAiming, killLeader, cancel } = this.parts;
     if (!isAiming()) return;
     const maybe = (chance: number, delayMsMax: number, act: () => void): void => {
       if (random.chance(chance))
         scheduler.schedule(random.nextFloat() * delayMsMax, undefined, () => isAiming() && act());
     };
-    maybe(CHANCES[phase].leader, random.pick(DELAYS_MS_MAX), killLeader);
-    maybe(CHANCES[phase].cancel, random.pick(DELAYS_MS_MAX), () => cancel(stack));
+    const shareOf = (fault: Fault): number => (this.metMarks.has(markOf(fault, operation)) ? REPEAT_SHARE : 1);
+    maybe(LEADER_CHANCE * shareOf('inherited'), random.pick(DELAYS_MS_MAX), killLeader);
+    maybe(CANCEL_CHANCES[phase] * shareOf('cancelled'), random.pick(DELAYS_MS_MAX), () => cancel(stack));
     if (phase === 'backing-up') maybe(LOCK_CHANCE, LOCK_DELAY_MS_MAX, () => this.lockRepository());
   }
 
@@ -81,4 +91,8 @@ export class OperationFaults {
       repository.lock = undefined;
     });
   }
+}
+
+export function markOf(fault: Fault, { kind, phase }: Pick<Operation, 'kind' | 'phase'>): string {
+  return `${kind}-${fault}-${phase}`;
 }

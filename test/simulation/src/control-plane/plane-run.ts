@@ -77,7 +77,7 @@ const AIM_AT_STACK: Readonly<Record<string, { readonly chance: number; readonly 
 const LEADER_SHARE_OF_STACKS = 0.6;
 const STACK_FAULTS = ['cut-off', 'crash', 'worker-restart', 'engine-restart', 'node-removed'] as const;
 /** Scales down those faults in some scenarios, or few runs would get through a series of operations. */
-const AIM_SHARES: Partial<Record<Scenario, number>> = { restores: 0.1, operations: 0.1 };
+const AIM_SHARES: Partial<Record<Scenario, number>> = { restores: 0.1, operations: 0 };
 /** The longer one outlasts an operation's patience with a node. */
 const AIMED_CUT_MS = [10_000, 150_000];
 const COMMAND_PERIOD_MS = 4_000;
@@ -106,7 +106,12 @@ const FAULTS = [
   'node-resized',
 ] as const;
 
+/** These pass by themselves. After one that takes a volume away, every further release would only time out. */
+const PASSING_FAULTS = ['worker-stall', 'leader-killed', 'disconnect', 'crash', 'worker-restart', 'meddle'] as const;
+
 type Fault = (typeof FAULTS | typeof STALLS)[number];
+
+const FAULTS_OF: Partial<Record<Scenario, readonly Fault[]>> = { stalls: STALLS, operations: PASSING_FAULTS };
 
 export interface PlaneResult {
   readonly seed: number;
@@ -341,8 +346,8 @@ class PlaneRun {
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
     if (scenario === 'stalls') return;
-    const periodMs = scenario === 'operations' ? OPERATIONS_PERIOD_MS : COMMAND_PERIOD_MS;
-    if (hasStacks(scenario)) this.plan(periodMs, () => this.stackUsers.act(scenario));
+    if (scenario === 'operations') return this.plan(OPERATIONS_PERIOD_MS, () => this.stackUsers.act(scenario));
+    if (hasStacks(scenario)) this.plan(COMMAND_PERIOD_MS, () => this.stackUsers.act(scenario));
     else this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
     this.plan(this.faultPeriodMs * (hasStacks(scenario) ? 12 : 4), () => this.volumes.disturb());
     this.plan(DRAIN_DOWN_PERIOD_MS, () => this.drainDownNode());
@@ -376,7 +381,7 @@ class PlaneRun {
   }
 
   private inflict(worker = this.random.pick(this.machines.all), faults?: readonly Fault[]): void {
-    const fault = this.random.pick(faults ?? (this.scenario === 'stalls' ? STALLS : FAULTS));
+    const fault = this.random.pick(faults ?? FAULTS_OF[this.scenario] ?? FAULTS);
     // The engine says itself what became of it.
     if (fault !== 'meddle') this.mark(fault, worker.nodeId);
     switch (fault) {

@@ -1,9 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { markOf } from './operation-faults.ts';
 import { OBSTACLES } from './placement-rules.ts';
 import { simulateControlPlane } from './plane-run.ts';
 
 const SEED_COUNT = 40;
 const SEEDS_PER_TEST = 4;
+/** The next seeds of the scenario `operations`. Its two among the first are too few for every kind and phase. */
+const FURTHER_SEEDS = [43, 59];
+
+const RELEASE_PHASES = ['preparing', 'backing-up', 'closing', 'releasing', 'rolling-back', 'restoring'];
+const PHASES = { deploy: RELEASE_PHASES, upgrade: RELEASE_PHASES, rollback: ['releasing'], restore: ['restoring'] };
 
 /** Without these a simulation says nothing about them. */
 const MUST_HAVE_HAPPENED = [
@@ -77,6 +83,14 @@ const MUST_HAVE_HAPPENED = [
   'leader-lost-releasing',
   'leader-lost-reverting',
   'volume-operation-interrupted',
+  'client-died-preparing',
+  'client-died-submitted',
+  'rights-exceeded',
+  'repository-locked',
+  ...['deploy', 'upgrade'].flatMap((kind) => [
+    ...['succeeded', 'not-started', 'rolled-back', 'restored', 'stopped'].map((outcome) => `${kind}-ended-${outcome}`),
+    ...['none', 'rollback', 'restore'].map((wayBack) => `${kind}-failed-with-${wayBack}`),
+  ]),
   'outage-listed',
   'volume-released',
   'volume-vanished',
@@ -88,17 +102,30 @@ const MUST_HAVE_HAPPENED = [
 describe('a simulated control plane', () => {
   const happened = new Set<string>();
   let placementCount = 0;
+  const run = async (seed) => {
+    const { finding, markCounts, placements } = await simulateControlPlane(seed);
+    const again = `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`;
+    expect(finding, again).toBeUndefined();
+    placementCount += placements;
+    for (const what of markCounts.keys()) happened.add(what);
+  };
   const starts = Array.from({ length: SEED_COUNT / SEEDS_PER_TEST }, (_, at) => at * SEEDS_PER_TEST + 1);
   it.each(starts)(
     `keeps its promises and converges under the faults of ${SEEDS_PER_TEST} seeds from %d`,
     async (start) => {
-      for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) {
-        const { finding, markCounts, placements } = await simulateControlPlane(seed);
-        const again = `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`;
-        expect(finding, again).toBeUndefined();
-        placementCount += placements;
-        for (const what of markCounts.keys()) happened.add(what);
-      }
+      for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) await run(seed);
+    },
+  );
+
+  it.each(FURTHER_SEEDS)('keeps its promises and converges under the faults of seed %d', run);
+
+  it.each(['inherited', 'cancelled'])(
+    'has %s each kind of operation in each of its phases, and in no other',
+    (fault) => {
+      const wanted = Object.entries(PHASES).flatMap(([kind, phases]) =>
+        phases.map((phase) => markOf(fault, { kind, phase })),
+      );
+      expect([...happened].filter((what) => what.includes(`-${fault}-`)).sort()).toEqual(wanted.sort());
     },
   );
 

@@ -32,10 +32,10 @@ const COMMANDS = {
 type Command = (typeof COMMANDS)[keyof typeof COMMANDS][number];
 
 const FILES = { stacks: StackFile, restores: StackFile, applications: ApplicationFile, operations: SiteFile };
-/** The chance that an application's user does not wait for the operation or deploy in progress. */
-const IMPATIENCE_CHANCE = 0.05;
+/** The chance that a user does not wait for the operation or command in progress. */
+const IMPATIENCE_CHANCES = { stacks: 1, restores: 1, applications: 0.05, operations: 0.02 };
 /** Only a stack that works can be upgraded, and only open routes can close, so its user soon sees to both. */
-const REMEDY_CHANCE = 0.7;
+const REMEDY_CHANCE = 0.6;
 const DEPLOYS_AT_ONCE_MAX = 3;
 const NEVER = new AbortController().signal;
 
@@ -81,8 +81,8 @@ export class StackUsers {
     const file = random.pick(this.files);
     const isBusy = view().get('pin', file.volume)?.operation !== undefined;
     if (scenario === 'restores' && isBusy) return;
-    if (scenario === 'applications' && (isBusy || this.running.size > 0) && !random.chance(IMPATIENCE_CHANCE)) return;
-    if (scenario === 'operations' && this.isOperating(file) && !random.chance(IMPATIENCE_CHANCE)) return;
+    const isOperating = isBusy || this.running.size > 0 || view().get('upgrade', file.stack)?.running !== undefined;
+    if (isOperating && !random.chance(IMPATIENCE_CHANCES[scenario])) return;
     const isDeployed = servicesIn(this.parts, file.stack).length > 0;
     const remedy = scenario === 'operations' && random.chance(REMEDY_CHANCE) ? this.findRemedy(file) : undefined;
     const command = isDeployed ? (remedy ?? random.pick<Command>(COMMANDS[scenario])) : 'deploy';
@@ -108,11 +108,6 @@ export class StackUsers {
 
   cancel(stack: string): void {
     this.start('cancelOperation', stack, () => this.parts.releaseCommands.cancelOperation({ stack }));
-  }
-
-  private isOperating({ stack, volume }: StackFile): boolean {
-    const view = this.parts.view();
-    return (view.get('upgrade', stack)?.running ?? view.get('pin', volume)?.operation) !== undefined;
   }
 
   private findRemedy({ stack }: StackFile): 'reopen' | 'repair' | undefined {
