@@ -11,12 +11,12 @@ import { silentLogger } from './silent-logger.ts';
 /** A DeployWorld with the whole operator API, the dashboard's deploy, and a leader that judges releases. */
 export class ReleaseWorld extends DeployWorld {
   readonly logger = silentLogger();
-  readonly api = operatorApiOf(this.dependencies);
+  readonly progress = new OperationProgress();
+  readonly api = operatorApiOf(this.dependencies, { volumeProgress: this.progress });
   prepareImages = async () => {};
 
   /** The leader's calls, which a test may replace. */
   readonly calls = {};
-  readonly progress = new OperationProgress();
   fetchImage = async () => undefined;
   controller = this.newLeader();
 
