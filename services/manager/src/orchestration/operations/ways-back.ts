@@ -126,6 +126,9 @@ function advise(draft: StackDraft, release: StackRevision, hasNewerData: boolean
     const retry = `To try again, run "swarmctl stack rollback --to ${number} ${stack}".`;
     return [number === undefined || release.state !== 'failed' ? seeHistory(stack) : retry];
   }
+  // A rollback would undo the change that has superseded the deploy.
+  if (release.state === 'superseded' && running.kind === 'deploy' && running.onFailure !== 'restore')
+    return [seeHistory(stack)];
   const target = draft.lastGood();
   if (target === undefined) {
     const restore = `swarmctl stack restore --data-only --backup ${running.backupId} ${stack}`;
