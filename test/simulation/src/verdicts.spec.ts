@@ -87,9 +87,9 @@ async function clusterOf({ seed, before, interference }) {
     for (const line of pending.splice(0)) expect(await swarmctl(line)).toMatchObject({ code: 0 });
     await world.pass(40);
   };
-  const judgeServices = (...call) => world.api.Control.judgeServices(...call).finally(advance);
+  const getOperation = (...call) => world.api.Stacks.getOperation(...call).finally(advance);
   const server = new RpcServer({ logger: world.logger });
-  for (const [name, handlers] of Object.entries({ ...world.api, Control: { ...world.api.Control, judgeServices } })) {
+  for (const [name, handlers] of Object.entries({ ...world.api, Stacks: { ...world.api.Stacks, getOperation } })) {
     server.addService(name, handlers, () => undefined);
   }
   await server.listenUnix(`${directory}/manager.sock`);
@@ -146,10 +146,7 @@ it('does not bring back a stack that is removed while its deploy waits', async (
   const { world, deploy } = await clusterOf(scenario);
   const { code, err } = await deploy(scenario.after, ' --rollback-on-failure');
   await world.pass(300);
-  expect([code, err.trimEnd().split('\n').at(-1)]).toEqual([
-    3,
-    'The deploy of shop was superseded. The stack was removed.',
-  ]);
+  expect([code, err.trimEnd().split('\n').at(-1)]).toEqual([3, 'Stack shop was removed.']);
   expect(world.store.view.list('service')).toEqual([]);
 });
 
