@@ -60,7 +60,8 @@ export class MaintenanceChecker {
     this.closerId = running?.id;
     const parts = view.list('pin').flatMap(({ operation }) => operation ?? []);
     const isReady = parts.some(({ stack: whole, phase }) => whole?.id === running?.partId && phase === 'copying');
-    if (!isReady) this.report(`the routes of ${stack} close before its backup has begun to copy`);
+    if (!isReady && running?.backupId === undefined)
+      this.report(`the routes of ${stack} close before its backup has begun to copy`);
     const nowMs = this.truth.nowMs();
     if (this.repository.lock !== undefined && nowMs - (this.lockedSinceMs ?? nowMs) > LOCK_UNSEEN_MS)
       this.report(`the routes of ${stack} close while another program has locked the repository`);

@@ -13,7 +13,7 @@ const CANCEL_CHANCES: Readonly<Record<OperationPhase, number>> = {
   closing: 0.4,
   releasing: 0.6,
   'rolling-back': 1,
-  restoring: 1,
+  restoring: 0.8,
   ended: 0,
 };
 /** Scales those chances once the fault has met the kind and phase, so that a few runs meet all of them. */

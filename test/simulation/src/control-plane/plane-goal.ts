@@ -47,10 +47,13 @@ export function findFalseInterruption(view: StoreView, machines: readonly SimWor
   return task && `task ${task.id} counts as interrupted, but the engine of ${task.nodeId} has never stopped`;
 }
 
+export function findRunningOperation(view: StoreView): string | undefined {
+  const [running] = view.list('upgrade').flatMap((record) => record.running ?? []);
+  return running && `a ${running.kind} is ${running.phase}, and waits for ${running.awaited}`;
+}
+
 /** A release or an operation that has not ended, or something temporary that an operation has left on a machine. */
 export function findLeftover(view: StoreView, machines: readonly SimWorker[]): string | undefined {
-  const [running] = view.list('upgrade').flatMap((record) => record.running ?? []);
-  if (running !== undefined) return `a ${running.kind} is ${running.phase}, and waits for ${running.awaited}`;
   const open = view.list('revision').find(({ state }) => state === 'applying' || state === 'converging');
   if (open !== undefined) return `revision ${open.id} is ${open.state}`;
   const [first] = view.list('pin').flatMap(({ operation }) => operation ?? []);

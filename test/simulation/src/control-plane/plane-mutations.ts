@@ -1,5 +1,14 @@
-import type { VolumePin } from '@skep/contracts';
-import { OperationGroup, OperationRun, ReleaseJudge, RevisionReleases, SnapshotWriter } from '@skep/manager/leadership';
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import {
+  AccessGuard,
+  OperationGroup,
+  OperationRun,
+  OperationRunner,
+  ReleaseJudge,
+  RevisionReleases,
+  SnapshotWriter,
+  StackDraft,
+} from '@skep/manager/leadership';
 import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
@@ -20,6 +29,14 @@ interface Executor {
   stoppingTasks(): readonly unknown[] | undefined;
 }
 
+/** The private members of the runner of a stack's operations that mutations replace. */
+interface StackRunner {
+  awaitClient(draft: StackDraft): void;
+  decide(draft: StackDraft, watchedMs: number): void;
+  endBackup(draft: StackDraft, backup: VolumeOperation | undefined): void;
+}
+
+const stackRunnerClass = OperationRunner.prototype as unknown as StackRunner;
 const runnerClass = TaskRunner.prototype as unknown as Runner;
 const executorClass = TaskExecutor.prototype as unknown as Executor;
 
@@ -228,6 +245,101 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
       replaceMethod(ReleaseJudge.prototype, 'conclude', (conclude) => {
         return function spoiled(this: ReleaseJudge, verdict) {
           conclude.call(this, verdict.verdict === 'superseded' ? { ...verdict, verdict: 'failed' } : verdict);
+        };
+      }),
+  },
+  {
+    name: 'lets a deploy begin while another operation writes',
+    foundBy: { checker: 'releases', seed: 1, text: /is still being (written|restored)/ },
+    scenario: 'operations',
+    install: () =>
+      replaceMethod(StackDraft.prototype, 'holderFor', (holderFor) => {
+        return function spoiled(this: StackDraft, kind) {
+          return kind === 'deploy' ? undefined : holderFor.call(this, kind);
+        };
+      }),
+  },
+  {
+    name: 'waits for ever for a client that has died',
+    foundBy: { checker: 'liveness', seed: 1, text: /a deploy is preparing/ },
+    scenario: 'operations',
+    install: () => replaceMethod(stackRunnerClass, 'awaitClient', () => () => undefined),
+  },
+  {
+    name: 'says that a cancelled release has not started',
+    foundBy: { checker: 'releases', seed: 1, text: /ends as not-started, although it has changed/ },
+    scenario: 'operations',
+    install: () =>
+      replaceMethod(StackDraft.prototype, 'finish', (finish) => {
+        return function spoiled(this: StackDraft, ending) {
+          finish.call(this, this.running.isCancelled ? { ...ending, outcome: 'not-started' } : ending);
+        };
+      }),
+  },
+  {
+    name: 'leaves the routes closed after an operation',
+    foundBy: { checker: 'releases', seed: 1, text: /leaves the routes closed/ },
+    scenario: 'operations',
+    install: () => replaceMethod(StackDraft.prototype, 'openRoutes', () => () => undefined),
+  },
+  {
+    name: 'closes the routes while its backup still waits',
+    foundBy: { checker: 'releases', seed: 1, text: /close before its backup/ },
+    scenario: 'operations',
+    install: () =>
+      replaceMethod(stackRunnerClass, 'decide', (decide) => {
+        return function spoiled(this: StackRunner, draft, watchedMs) {
+          const { phase, onFailure } = draft.operation ?? {};
+          const isOpen = draft.view.get('maintenance', draft.stack) === undefined;
+          if (phase === 'backing-up' && onFailure === 'restore' && isOpen) draft.closeRoutes();
+          else decide.call(this, draft, watchedMs);
+        };
+      }),
+  },
+  {
+    name: 'closes the routes only after its backup',
+    foundBy: { checker: 'releases', seed: 1, text: /without the visitors' rows/ },
+    scenario: 'operations',
+    install: () => {
+      const restoreReleases = replaceMethod(RevisionReleases.prototype, 'mustClose', () => () => false);
+      const restoreRunner = replaceMethod(stackRunnerClass, 'endBackup', (endBackup) => {
+        return function spoiled(this: StackRunner, draft, backup) {
+          const isOpen = draft.view.get('maintenance', draft.stack) === undefined;
+          if (backup?.state === 'succeeded' && draft.running.onFailure === 'restore' && isOpen) draft.closeRoutes();
+          endBackup.call(this, draft, backup);
+        };
+      });
+      return () => {
+        restoreRunner();
+        restoreReleases();
+      };
+    },
+  },
+  {
+    name: 'rolls back every upgrade that fails',
+    foundBy: { checker: 'releases', seed: 1, text: /the upgrade returns to \S+ alone/ },
+    scenario: 'operations',
+    install: () =>
+      replaceMethod(stackRunnerClass, 'decide', (decide) => {
+        return function spoiled(this: StackRunner, draft, watchedMs) {
+          const isUndeclared = draft.operation?.kind === 'upgrade' && draft.operation.onFailure === undefined;
+          if (isUndeclared) draft.update({ onFailure: 'rollback' });
+          decide.call(this, draft, watchedMs);
+          if (isUndeclared && draft.operation) draft.update({ onFailure: undefined });
+        };
+      }),
+  },
+  {
+    name: "writes a user's deploy with its own rights",
+    foundBy: { checker: 'releases', seed: 1, text: /the deploy of a limited user/ },
+    scenario: 'operations',
+    install: () =>
+      replaceMethod(AccessGuard.prototype, 'principalOf', (principalOf) => {
+        return function spoiled(this: AccessGuard, context) {
+          return principalOf.call(
+            this,
+            'operatesOn' in context ? { ...context, caller: { kind: 'internal' } } : context,
+          );
         };
       }),
   },

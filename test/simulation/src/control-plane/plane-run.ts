@@ -23,7 +23,7 @@ import { OperationFaults } from './operation-faults.ts';
 import { OutageChecker } from './outage-checker.ts';
 import { PlaneChecker } from './plane-checker.ts';
 import { drawResources } from './plane-draws.ts';
-import { findFalseInterruption, findLeftover, findMissing } from './plane-goal.ts';
+import { findFalseInterruption, findLeftover, findMissing, findRunningOperation } from './plane-goal.ts';
 import { PlaneLeaders } from './plane-leaders.ts';
 import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
@@ -493,6 +493,7 @@ class PlaneRun {
   private missing(): string | undefined {
     const { log, machines, stackUsers } = this;
     return (
+      findRunningOperation(log.store) ??
       stackUsers.unfinished ??
       findMissing(log.store, machines.containers, machines.load) ??
       findFalseInterruption(log.store, machines.all) ??

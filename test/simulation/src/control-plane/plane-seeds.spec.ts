@@ -6,7 +6,7 @@ import { simulateControlPlane } from './plane-run.ts';
 const SEED_COUNT = 40;
 const SEEDS_PER_TEST = 4;
 /** The next seeds of the scenario `operations`. Its two among the first are too few for every kind and phase. */
-const FURTHER_SEEDS = [43, 59];
+const FURTHER_SEEDS = [43, 59, 75];
 
 const RELEASE_PHASES = ['preparing', 'backing-up', 'closing', 'releasing', 'rolling-back', 'restoring'];
 const PHASES = { deploy: RELEASE_PHASES, upgrade: RELEASE_PHASES, rollback: ['releasing'], restore: ['restoring'] };

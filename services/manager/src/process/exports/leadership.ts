@@ -12,6 +12,8 @@ export { computeProblems } from '../../monitoring/problems/problems.ts';
 export { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
 export { createControllers } from '../../orchestration/controllers.ts';
 export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
+export { OperationRunner } from '../../orchestration/operations/operation-runner.ts';
+export { StackDraft } from '../../orchestration/operations/stack-draft.ts';
 export { ReleaseJudge } from '../../orchestration/revisions/release-judge.ts';
 export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';
 export { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
