@@ -17,9 +17,9 @@ const CANCEL_CHANCES: Readonly<Record<OperationPhase, number>> = {
   ended: 0,
 };
 /** Scales those chances once the fault has met the kind and phase, so that a few runs meet all of them. */
-const REPEAT_SHARE = 0.3;
+const REPEAT_SHARE = 0.2;
 /** The shortest delays hit the writes with which a phase begins. */
-const DELAYS_MS_MAX = [30, 200, 1_000, 3_000];
+const DELAYS_MS_MAX = [30, 200, 1_000, 2_000];
 const LOCK_CHANCE = 0.1;
 const LOCK_DELAY_MS_MAX = 500;
 /** The longer one outlasts a backup's patience while the routes are closed. */
@@ -71,14 +71,17 @@ export class OperationFaults {
     const { phase } = operation;
     const { random, scheduler, isAiming, killLeader, cancel } = this.parts;
     if (!isAiming()) return;
-    const maybe = (chance: number, delayMsMax: number, act: () => void): void => {
-      if (random.chance(chance))
-        scheduler.schedule(random.nextFloat() * delayMsMax, undefined, () => isAiming() && act());
-    };
-    const shareOf = (fault: Fault): number => (this.metMarks.has(markOf(fault, operation)) ? REPEAT_SHARE : 1);
-    maybe(LEADER_CHANCE * shareOf('inherited'), random.pick(DELAYS_MS_MAX), killLeader);
-    maybe(CANCEL_CHANCES[phase] * shareOf('cancelled'), random.pick(DELAYS_MS_MAX), () => cancel(stack));
-    if (phase === 'backing-up') maybe(LOCK_CHANCE, LOCK_DELAY_MS_MAX, () => this.lockRepository());
+    const after = (delayMs: number, act: () => void): void =>
+      void scheduler.schedule(delayMs, undefined, () => isAiming() && act());
+    const drawDelayMs = (): number => random.nextFloat() * random.pick(DELAYS_MS_MAX);
+    const strikes = (fault: Fault, chance: number): boolean =>
+      random.chance(this.metMarks.has(markOf(fault, operation)) ? chance * REPEAT_SHARE : chance);
+    const killMs = strikes('inherited', LEADER_CHANCE) ? drawDelayMs() : undefined;
+    if (killMs !== undefined) after(killMs, killLeader);
+    // It follows the kill, or the next leader would seldom find the phase.
+    if (strikes('cancelled', CANCEL_CHANCES[phase])) after((killMs ?? 0) + drawDelayMs(), () => cancel(stack));
+    if (phase === 'backing-up' && random.chance(LOCK_CHANCE))
+      after(random.nextFloat() * LOCK_DELAY_MS_MAX, () => this.lockRepository());
   }
 
   /** Another program takes the exclusive lock. */

@@ -159,7 +159,7 @@ export class SiteFile extends ApplicationFile {
   }
 
   private toSite(brokenName: string | undefined): StackRequest {
-    const wayBack = this.random.pick([undefined, 'rollback', 'restore', 'restore']);
+    const wayBack = this.random.pick([undefined, 'rollback', 'rollback', 'restore', 'restore']);
     const route = { host: 'shop.test', path: '', tls: 'off', stripPrefix: false, allowedAddresses: [] } as const;
     const specs = super.renew().desired.services.map(({ spec }): ServiceSpec => {
       const { annotations, task } = spec;

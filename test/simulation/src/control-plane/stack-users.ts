@@ -25,8 +25,8 @@ const COMMANDS = {
   ],
   operations: [
     ...(['deploy', 'deploy', 'deploy', 'deployWithBackup', 'deployAsLimitedUser', 'rollback', 'hotfix'] as const),
-    ...(['upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'restoreStack', 'backUpStack'] as const),
-    ...(['rollBackWithData', 'cancelOperation', 'reopen'] as const),
+    ...(['upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade', 'upgrade'] as const),
+    ...(['restoreStack', 'backUpStack', 'rollBackWithData', 'cancelOperation', 'reopen'] as const),
   ],
 } as const;
 type Command = (typeof COMMANDS)[keyof typeof COMMANDS][number];
