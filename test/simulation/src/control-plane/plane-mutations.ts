@@ -144,7 +144,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a restore back without looking for new writes',
-    foundBy: { checker: 'volumes', seed: 2, text: /a failed restore of volume \S+ drops the rows/ },
+    foundBy: { checker: 'volumes', seed: 1, text: /a failed restore of volume \S+ drops the rows/ },
     scenario: 'restores',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -156,7 +156,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'keeps no record of the restore of an empty volume',
-    foundBy: { checker: 'volume-operations', seed: 14, text: /an undo covers/ },
+    foundBy: { checker: 'volume-operations', seed: 32, text: /an undo covers/ },
     scenario: 'restores',
     install: () =>
       spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
@@ -169,7 +169,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 41, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 7, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
@@ -186,7 +186,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "restores a stack's data without its revision",
-    foundBy: { checker: 'stack-restores', seed: 1, text: /runs \S+ while volume \S+ has the restored data/ },
+    foundBy: { checker: 'stack-restores', seed: 2, text: /runs \S+ while volume \S+ has the restored data/ },
     scenario: 'applications',
     install: () =>
       replaceMethod(RevisionReleases.prototype, 'restore', (restore) => {
@@ -197,7 +197,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "swaps only the first of a stack's volumes",
-    foundBy: { checker: 'stack-restores', seed: 2, text: /has the former data/ },
+    foundBy: { checker: 'stack-restores', seed: 3, text: /has the former data/ },
     scenario: 'applications',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -221,7 +221,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a global service without tasks for converged',
-    foundBy: { checker: 'releases', seed: 1, text: /has succeeded, although/ },
+    foundBy: { checker: 'releases', seed: 2, text: /has succeeded, although/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(ReleaseJudge.prototype, 'judge', (judge) => {
@@ -239,7 +239,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a superseded deploy for a failed one',
-    foundBy: { checker: 'releases', seed: 1, text: /the rollback of \S+ undoes/ },
+    foundBy: { checker: 'releases', seed: 4, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(ReleaseJudge.prototype, 'conclude', (conclude) => {
@@ -250,7 +250,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'lets a deploy begin while another operation writes',
-    foundBy: { checker: 'releases', seed: 1, text: /is still being (written|restored)/ },
+    foundBy: { checker: 'releases', seed: 6, text: /is still being (written|restored)/ },
     scenario: 'operations',
     install: () =>
       replaceMethod(StackDraft.prototype, 'holderFor', (holderFor) => {
@@ -261,7 +261,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'waits for ever for a client that has died',
-    foundBy: { checker: 'liveness', seed: 1, text: /a deploy is preparing/ },
+    foundBy: { checker: 'liveness', seed: 2, text: /a deploy is preparing/ },
     scenario: 'operations',
     install: () => replaceMethod(stackRunnerClass, 'awaitClient', () => () => undefined),
   },
@@ -317,7 +317,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'rolls back every upgrade that fails',
-    foundBy: { checker: 'releases', seed: 1, text: /the upgrade returns to \S+ alone/ },
+    foundBy: { checker: 'releases', seed: 2, text: /the upgrade returns to \S+ alone/ },
     scenario: 'operations',
     install: () =>
       replaceMethod(stackRunnerClass, 'decide', (decide) => {
@@ -331,7 +331,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "writes a user's deploy with its own rights",
-    foundBy: { checker: 'releases', seed: 1, text: /the deploy of a limited user/ },
+    foundBy: { checker: 'releases', seed: 2, text: /the deploy of a limited user/ },
     scenario: 'operations',
     install: () =>
       replaceMethod(AccessGuard.prototype, 'principalOf', (principalOf) => {

@@ -5,8 +5,8 @@ import { simulateControlPlane } from './plane-run.ts';
 
 const SEED_COUNT = 40;
 const SEEDS_PER_TEST = 4;
-/** The next seeds of the scenario `operations`. Its two among the first are too few for every kind and phase. */
-const FURTHER_SEEDS = [43, 59, 75];
+/** The first seeds have too few of the scenarios `operations` and `applications` to meet a fault in every phase. */
+const FURTHER_SEEDS = [43, 59, 70, 75];
 
 const RELEASE_PHASES = ['preparing', 'backing-up', 'closing', 'releasing', 'rolling-back', 'restoring'];
 const PHASES = { deploy: RELEASE_PHASES, upgrade: RELEASE_PHASES, rollback: ['releasing'], restore: ['restoring'] };
