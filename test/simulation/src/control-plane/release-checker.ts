@@ -116,17 +116,16 @@ export class ReleaseChecker {
     const { object: service } = event;
     const stack = stackOf(service) ?? '';
     const newest = newestIn(this.truth, stack);
-    const release = this.releases.get(newest?.id ?? '');
     const { name } = service.spec.annotations;
     const [before, after] = [event.action === 'updated' ? imageOf(event.previous.spec) : '', imageOf(service.spec)];
     if (event.action === 'created' && this.removedAtCounts.get(stack) === (this.begunCounts.get(stack) ?? 0)) {
       this.report(`stack ${stack} was removed, and ${name} comes back without a deploy`);
     }
-    if (event.action === 'removed' && release !== undefined) release.isDisturbed = true;
+    if (event.action === 'removed') this.disturb(stack);
     if (event.action !== 'updated' || before === after) return;
     if (after.startsWith('hotfix:') && !this.seenImages.has(after)) {
       this.seenImages.add(after);
-      if (release !== undefined) release.isDisturbed = true;
+      this.disturb(stack);
       if (newest?.state === 'converging') this.hotfixes.set(after, newest);
     }
     const overtaken = this.hotfixes.get(before);
@@ -134,6 +133,11 @@ export class ReleaseChecker {
     if (overtaken !== undefined && isItsRollback && newest.number === overtaken.number + 1) {
       this.report(`the rollback of ${overtaken.id} undoes ${before}, which a user gave ${name} meanwhile`);
     }
+  }
+
+  /** An older revision counts too: it is judged again if the deploy that has taken over from it changes nothing. */
+  private disturb(stack: string): void {
+    for (const [id, release] of this.releases) if (id.startsWith(`${stack}/`)) release.isDisturbed = true;
   }
 
   private begun({ id, stack, number, cause, user, watch, restoredNumber }: StackRevision): void {
