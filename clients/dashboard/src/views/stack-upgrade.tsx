@@ -114,7 +114,7 @@ function UpgradePlan({ upgrade: { changes, takesBackup, restoresOnFailure } }: {
         {takesBackup ? 'A backup is taken first.' : 'No backup is taken, so no data can be restored.'}{' '}
         {restoresOnFailure
           ? 'Routes show the maintenance page until the upgrade ends, and a failure restores the backup.'
-          : 'A failed release is rolled back. If a new image has run on the data, that needs x-release in the file.'}
+          : 'A failed release is rolled back. A stack with data needs x-release in its file for that.'}
       </p>
     </>
   );

@@ -51,8 +51,7 @@ export async function followStackOperation(
   let evidence: readonly string[] | undefined;
   const look = async (answer: GetOperationResponse): Promise<Followed | undefined> => {
     const { operation, release, rollback } = answer;
-    if (operation === undefined)
-      throw new NotConverged(`The ${started.kind} of ${stack} was superseded. The stack was removed.`, 'superseded');
+    if (operation === undefined) throw new NotConverged(`Stack ${stack} was removed.`, 'superseded');
     // A rollback may remove the task whose log explains the failure.
     if (release?.state === 'failed') evidence ??= await evidenceOf(connection, release);
     await display.show(operation, answer);

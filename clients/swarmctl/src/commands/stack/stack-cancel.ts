@@ -13,7 +13,8 @@ const SILENCE_MS_MAX = 2 * 60_000;
 
 const HELP = `
 An operation that has changed no service ends at once, and its routes open again. A release that has written its
-services counts as failed, and goes back as a failed upgrade does. Cancel again to end that way back too.
+services is rolled back, or takes the way back that x-release declares. Without x-release, new images stay on a stack
+with data, which the old ones may no longer read. Cancel again to end the way back too.
 A restore cannot be cancelled once it swaps the data. Exits with 3 if the stack is left with an unfinished release.
 
 Examples:

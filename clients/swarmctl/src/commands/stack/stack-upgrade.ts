@@ -20,7 +20,7 @@ import { readOrigin } from './stack-origin.ts';
 const HELP = `
 Fetches the images that the stack's tags mean now, backs the stack up, and releases the running revision with them. It
 needs no Compose file. A failure takes the way back that x-release declares. Without one, it is rolled back, unless the
-stack has data and a new image has run. Then the upgrade stops.
+stack has data, which the old images may no longer read. Then the upgrade stops.
 Exits with 1 if it changed no service, and with 3 if the release failed. The leader goes on if you press Ctrl-C.
 
 Examples:

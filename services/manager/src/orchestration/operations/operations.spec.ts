@@ -312,7 +312,7 @@ describe('a release that restores on failure', () => {
 describe('a cancellation', () => {
   it.each([
     ['without data', plain, 'rolled-back', 'web:1'],
-    ['whose new version has run beside data', withData, 'stopped', 'web:2'],
+    ['of a new image beside data', withData, 'stopped', 'web:2'],
   ])('of a release %s leaves it %s', async (_, file, outcome, image) => {
     const shop = await Shop.running(file('web:1'));
     await shop.release(file('web:2'), { seconds: 2 });
@@ -321,6 +321,13 @@ describe('a cancellation', () => {
       { outcome, error: 'It was cancelled by local.' },
       image,
     ]);
+  });
+
+  it('takes back a change of settings beside data', async () => {
+    const shop = await Shop.running(withData('web:1'));
+    await shop.releasePinned(withData('web:1', { environment: { TYPO: '1' } }), { seconds: 2 });
+    await shop.cancel();
+    expect(await shop.finish()).toMatchObject({ outcome: 'rolled-back' });
   });
 
   it('ends a rollback that waits for a migration, which keeps running', async () => {

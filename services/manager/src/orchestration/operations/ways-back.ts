@@ -1,18 +1,10 @@
 // Decides what follows the verdict on an operation's release, and says where that leaves the stack.
 import { nameSome } from '@skep/base';
-import type { Operation, StackRevision, VolumeOperation } from '@skep/contracts';
-import {
-  adviseOnData,
-  DATA_NOTE,
-  describeTarget,
-  endsByItself,
-  resolveDependencies,
-  rolledBackImagesOf,
-  routesOf,
-} from '@skep/objects';
+import type { Operation, Service, StackRevision, VolumeOperation } from '@skep/contracts';
+import { adviseOnData, DATA_NOTE, describeTarget, endsByItself, rolledBackImagesOf, routesOf } from '@skep/objects';
 import { type ReleaseVerdict, withRolledBackImages } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
-import { changedNames, nameOf } from '../../state/revision-content.ts';
+import { contentOf, nameOf } from '../../state/revision-content.ts';
 import { computeRestoreSteps } from '../revisions/restore-steps.ts';
 import { shortened } from '../revisions/revision-history.ts';
 import { rollBackFailed } from '../revisions/rollbacks.ts';
@@ -41,14 +33,14 @@ export function followRelease(draft: StackDraft, verdict?: Pick<ReleaseVerdict, 
     if (running.onFailure === 'restore' && isClosed(draft))
       return draft.update({ phase: 'restoring', awaited: '', partId: undefined, stopReason: undefined });
     const goesBack = running.kind === 'upgrade' || running.isCancelled === true;
-    const isSafe = running.onFailure === 'rollback' || !mayHaveNewerData(draft, release);
+    const isSafe = running.onFailure === 'rollback' || !mayHaveNewerData(draft);
     if (goesBack && isSafe) rollBackFailed(draft, release.error, running.timeoutMs);
     else if (goesBack) return stop(draft, release, NOT_ALONE);
   }
   followRollback(draft, release);
 }
 
-const NOT_ALONE = 'The release is not rolled back, because its new version may have changed the data.';
+const NOT_ALONE = 'The release is not rolled back, because a new image may have changed the data.';
 
 /** The rollback that the leader has started for a failed release. */
 export function automaticRollbackOf(revisions: readonly StackRevision[], number = 0): StackRevision | undefined {
@@ -171,29 +163,17 @@ function isClosed({ view, stack, services }: StackDraft): boolean {
 }
 
 /**
- * Whether the stack has data, and a task of the release may have run. Work that ends by itself stands for a database
- * outside the stack. A task counts once it has a node, because it can then start at any moment.
+ * Whether the stack has data, and the release has brought a new image. Work that ends by itself stands for a database
+ * outside the stack. An image counts even if it has not run yet, because it can start while a rollback is written.
  */
-function mayHaveNewerData(
-  { view, stack, services, revisions, operation }: StackDraft,
-  release: StackRevision,
-): boolean {
+function mayHaveNewerData({ view, stack, services, revisions: [, previous] }: StackDraft): boolean {
   const hasData =
     view.list('pin').some((pin) => pin.stack === stack && servicesMounting(view, pin.id).length > 0) ||
     services.some((one) => one.spec.schedule === undefined && endsByItself(one, view.list('service')));
-  const changed = changedNames(release, revisions[1]);
-  const hasRun = services.some(
-    (one) =>
-      changed.has(nameOf(one)) &&
-      view.tasksOfService(one.id).some(({ specVersion, nodeId }) => specVersion >= one.specVersion && nodeId !== ''),
-  );
-  // Unless its tasks have waited in vain for a node, they can still start while the rollback is written. So can one
-  // that waits for a dependency, as soon as that has gone back.
-  const mayYetRun =
-    operation?.isCancelled === true ||
-    release.incomplete === true ||
-    services.some((one) => changed.has(nameOf(one)) && resolveDependencies(one.spec).length > 0);
-  return hasData && (hasRun || mayYetRun);
+  const imageOf = ({ spec: { annotations, task } }: Pick<Service, 'spec'>): string =>
+    [annotations.name, task.container.image, task.container.imageId].join();
+  const former = new Set(previous && contentOf(previous)?.services.map(imageOf));
+  return hasData && services.some((one) => !former.has(imageOf(one)));
 }
 
 /** Keeps later upgrades and deploys from installing an image that an upgrade has taken back. */
