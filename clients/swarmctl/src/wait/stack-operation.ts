@@ -17,6 +17,7 @@ import { OperationDisplay } from '../output/progress/operation-progress.ts';
 import { failedPathLines } from '../output/services/failed-paths.ts';
 import { describeSuspect, NotConverged } from './not-converged.ts';
 import { poll } from './poll.ts';
+import { waitForProxies } from './proxies.ts';
 import { type Awaited, ServiceWatch } from './service-watch.ts';
 import type { WaitOptions } from './wait.ts';
 
@@ -55,6 +56,9 @@ export async function followStackOperation(
     // A rollback may remove the task whose log explains the failure.
     if (release?.state === 'failed') evidence ??= await evidenceOf(connection, release);
     await display.show(operation, answer);
+    // The routes have opened with the verdict, and the user's next step may be to request them.
+    if (operation.outcome === 'succeeded' && operation.onFailure === 'restore' && release !== undefined)
+      await waitForProxies(connection, { stack, versionIndex: release.meta.versionIndex }, SILENCE_MS_MIN, terminal);
     const isWritten = operation.writes !== undefined || release?.state === 'converging';
     if (operation.outcome === 'succeeded' || (detach && isWritten)) return { operation, release };
     if (operation.phase !== 'ended') return undefined;

@@ -108,6 +108,7 @@ export { computeDependencyHold } from './dependencies/dependency.ts';
 export { mayReach, servicesHeldByPin } from './dependencies/restore-hold.ts';
 export { ANSWERS_HOLD_MS_MAX } from './verdicts/judge-answers.ts';
 export { chainsOf, keepsData } from './verdicts/backends.ts';
+export { hasOpenWork } from './verdicts/unawaited-work.ts';
 export { listBaselines } from './verdicts/baselines.ts';
 export { describeErrors, findRouteErrors, hasAnswered, listProbes, type ProbeResult } from './verdicts/judge-routes.ts';
 export { type Timeline, wallTimeline } from './time-repair/timeline.ts';

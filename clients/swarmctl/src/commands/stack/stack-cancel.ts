@@ -31,7 +31,9 @@ export function addStackCancel(parent: Command, terminal: Terminal): void {
   command.action(async (given: string | undefined, { quiet = false }: { readonly quiet?: boolean }) => {
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { id, kind } = (await connection.stacks.cancelOperation({ stack }, READ)).operation;
+      const { id, kind, phase } = (await connection.stacks.cancelOperation({ stack }, READ)).operation;
+      if (phase === 'releasing' && kind !== 'rollback' && !quiet)
+        printLine(terminal.err, 'A way back waits for a migration that still runs. To end that wait, cancel again.');
       const options = { stack, quiet, detach: false, stallMs: SILENCE_MS_MAX };
       const { operation, failure } = await followStackOperation(connection, { id, kind }, options, terminal);
       if (failure === undefined)

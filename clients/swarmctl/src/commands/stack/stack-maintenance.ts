@@ -3,18 +3,18 @@ import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { messageOf } from '@skep/base';
 import { parseDuration } from '@skep/compose/values';
-import type { GetMaintenanceRequest, GetMaintenanceResponse, Maintenance } from '@skep/contracts';
+import type { GetMaintenanceResponse, Maintenance } from '@skep/contracts';
 import { MAINTENANCE_PAGE_BYTES_MAX, parseIpRange } from '@skep/objects';
 import { Argument, type Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { type Connection, withConnection } from '../../client/connection.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { accept } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
-import { poll } from '../../wait/poll.ts';
+import { waitForProxies } from '../../wait/proxies.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
 const PAGE_LIMIT = `${MAINTENANCE_PAGE_BYTES_MAX / 1024} KiB`;
@@ -87,20 +87,6 @@ async function readPage(file: string): Promise<string> {
   // ASCII that was saved as UTF-16 is valid UTF-8, with NUL bytes.
   if (!isUtf8(bytes) || bytes.includes(0)) refuse('it is not UTF-8. Convert it');
   return bytes.toString();
-}
-
-/** Returns the leader's answer once no further proxy is expected to confirm, or the time is up. */
-function waitForProxies(
-  { stacks }: Connection,
-  request: GetMaintenanceRequest,
-  timeoutMs: number,
-  terminal: Terminal,
-): Promise<GetMaintenanceResponse> {
-  const endsAtMs = performance.now() + (timeoutMs || Number.POSITIVE_INFINITY);
-  return poll(terminal, timeoutMs, async () => {
-    const answer = await stacks.getMaintenance(request, READ);
-    return answer.unconfirmed.some(({ expected }) => expected) && performance.now() < endsAtMs ? undefined : answer;
-  });
 }
 
 function refuseUnconfirmed(stack: string, state: State, { enabled, unconfirmed }: GetMaintenanceResponse): void {

@@ -1,5 +1,6 @@
-// Work that runs once, and whose completion no service awaits. Only the release that starts it waits for it.
-import type { Service, Task } from '@skep/contracts';
+// Work that runs once, and whose completion no service awaits. The release that starts it waits for it, and so do
+// later deploys until one has succeeded.
+import type { Service, StackRevision, Task } from '@skep/contracts';
 import { isJob, isTerminal, runsOnce, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { contextOf, isOneShot } from '../dependencies/completion.ts';
@@ -10,17 +11,15 @@ import type { Timeline } from '../time-repair/timeline.ts';
 import { changedAtMs } from './census.ts';
 
 /**
- * `own` work must complete for the stack's newest release to succeed. `earlier` work was running when that began, and
- * does not count. Undefined for any other service, and for work that had ended by then.
+ * `own` work must complete for the stack's newest release to succeed. `earlier` work was running before, and does not
+ * count. Undefined for any other service, and for work that had ended by then.
  */
 export function classifyWork(view: StoreView, service: Service, timeline: Timeline): 'own' | 'earlier' | undefined {
-  if (!isOneShot(service) || !runsOnce(service, view.list('service')) || isAwaitedToComplete(view, service)) {
-    return undefined;
-  }
-  const revisions = view.list('revision').filter(({ stack }) => stack === stackOfSpec(service.spec));
-  const [release] = revisions.sort((a, b) => b.number - a.number);
+  const revisions = revisionsAwaiting(view, service);
+  const [release] = revisions;
   if (release === undefined) return undefined;
-  const begunAtMs = timeline.convert(release).meta.createdAtMs;
+  const first = (release.cause === 'deploy' && oldestUnsettled(revisions)) || release;
+  const begunAtMs = timeline.convert(first).meta.createdAtMs;
   const task = findBegunTask(view, service);
   const timed = task && timeline.convert(task);
   if (timed !== undefined && servingSinceMs(timed) < begunAtMs) {
@@ -29,6 +28,27 @@ export function classifyWork(view: StoreView, service: Service, timeline: Timeli
   // A rollback skips what had completed. The rest was still running when its revision succeeded, and may never end.
   const restored = revisions.find(({ number }) => number === release.restoredNumber);
   return release.cause === 'deploy' || restored?.state === 'failed' ? 'own' : undefined;
+}
+
+/** Whether it runs work that was started since the stack's last success, which is therefore no success yet. */
+export function hasOpenWork(view: StoreView, service: Service, timeline: Timeline): boolean {
+  const first = oldestUnsettled(revisionsAwaiting(view, service));
+  const task = first && runningTaskOf(view, service);
+  if (first === undefined || task === undefined) return false;
+  return servingSinceMs(timeline.convert(task)) >= timeline.convert(first).meta.createdAtMs;
+}
+
+/** The stack's revisions, newest first. None unless the service is such work. */
+function revisionsAwaiting(view: StoreView, service: Service): readonly StackRevision[] {
+  if (!isOneShot(service) || !runsOnce(service, view.list('service')) || isAwaitedToComplete(view, service)) return [];
+  const revisions = view.list('revision').filter(({ stack }) => stack === stackOfSpec(service.spec));
+  return revisions.sort((a, b) => b.number - a.number);
+}
+
+/** The first deploy since the last revision that has succeeded. */
+function oldestUnsettled(revisions: readonly StackRevision[]): StackRevision | undefined {
+  const { number: settled = 0 } = revisions.find(({ state }) => state === 'succeeded') ?? {};
+  return revisions.findLast(({ number, cause }) => number > settled && cause === 'deploy');
 }
 
 /** Whether a task of the service is running, and has been for the whole timeout. A timeout of 0 never passes. */

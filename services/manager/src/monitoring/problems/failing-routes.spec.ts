@@ -36,7 +36,7 @@ function aSite() {
     return Object.fromEntries(['requestCount', 'serverErrorCount', 'deflectedCount'].map(sum));
   };
   const elect = () => {
-    [seconds, recorder] = [[], failingRoutesRecorder({ routeCounts })];
+    [seconds, recorder] = [[], failingRoutesRecorder({ routeCounts }, { isRechecking: () => false })];
   };
   elect();
   /** Returns the routes' problems after that many seconds of these answers. */

@@ -15,12 +15,15 @@ import {
 } from '@skep/orchestration';
 import { FEATURE_LEVEL_PROBED_ROUTES, featureLevelOf, type StoreView, updateOf } from '@skep/store';
 import type { RouteChecks } from '../../orchestration/revisions/route-checks.ts';
+import { servicesOfStack } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
 import type { TrafficBoard } from '../traffic/traffic-board.ts';
 import { subjectOfOperation } from './problem.ts';
 
 const CHECK_PERIOD_MS = 5_000;
+/** While a probe is on its way, so that `status` agrees with a verdict that has just been given. */
+const PROBING_PERIOD_MS = 100;
 const MINUTE_MS = 60_000;
 /** Fewer failures in a minute may be one visitor who reloads a page. */
 const FAILURES_MIN = 10;
@@ -32,7 +35,7 @@ const SILENCE_MS = 180_000;
 const JUST_BEFORE_MS = 15 * 60_000;
 
 type Traffic = Pick<TrafficBoard, 'routeCounts'>;
-type Prober = Pick<RouteChecks, 'recheck'>;
+type Prober = Pick<RouteChecks, 'recheck' | 'isRechecking'>;
 /** A route's answers in the latest window, without the proxy's own redirects and refusals. */
 type Counter = (windowMs: number) => AnswerCounts;
 
@@ -41,7 +44,11 @@ export function failingRoutesRecorder(traffic: Traffic, prober: Prober): KeyedDe
   return {
     name: 'failing-routes',
     hasIndependentKeys: true,
-    keysOf: ({ kind, object }) => (kind === 'service' ? [object.id] : []),
+    keysOf: ({ kind, object }, view) => {
+      if (kind === 'revision' && object.watch === undefined)
+        return servicesOfStack(view, object.stack).map(({ id }) => id);
+      return kind === 'service' ? [object.id] : [];
+    },
     allKeys: (view) => view.list('service').map(({ id }) => id),
     compute: (view, serviceId, nowMs) => {
       startedAtMs = Math.min(nowMs, startedAtMs ?? nowMs);
@@ -52,9 +59,10 @@ export function failingRoutesRecorder(traffic: Traffic, prober: Prober): KeyedDe
         computeProbedRoutes(view, service, prober, nowMs) ??
         computeFailingRoutes(view, service, traffic, { nowMs, watchedMs: nowMs - startedAtMs });
       const after = { ...rest, ...(failingRoutes && { failingRoutes }) };
+      const periodMs = prober.isRechecking(serviceId) ? PROBING_PERIOD_MS : CHECK_PERIOD_MS;
       return {
         changes: failingRoutes === before ? [] : [updateOf('service', after)],
-        ...(routesOf(service.spec).length > 0 && { requeueAtMs: nowMs + CHECK_PERIOD_MS }),
+        ...(routesOf(service.spec).length > 0 && { requeueAtMs: nowMs + periodMs }),
       };
     },
   };

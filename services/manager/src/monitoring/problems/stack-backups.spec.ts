@@ -88,7 +88,7 @@ it("reports a stack's restore once, and none of the services that it has stopped
   expect(world.status('shop_cache').runningTasks).toBe(0);
   expect(problemsOf(world)).toEqual([]);
   expect(computeActivities(world.store.view, [], nowOf(world))).toMatchObject([
-    { subject: 'stack', title: 'The restore of shop', reason: expect.stringContaining('phase stopping') },
+    { subject: 'stack', title: 'The restore of shop', reason: expect.stringContaining('its volumes (stopping)') },
   ]);
   expect(problemsOf(world, 600_000)).toMatchObject([{ title: 'The restore of stack shop keeps its services stopped' }]);
 });

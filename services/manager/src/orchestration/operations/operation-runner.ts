@@ -251,7 +251,7 @@ export class OperationRunner {
     const progress = this.parts.progress.ofAll(volumePartsOf(draft.view, draft.running).map(({ id }) => id));
     const awaited = progress.awaitedNode === '' ? progress.awaited : `node ${progress.awaitedNode}`;
     if (phase === 'preparing') return this.awaitClient(draft);
-    if (phase !== 'closing') draft.update({ awaited: awaited || `its volumes, which are in the phase ${part.phase}` });
+    if (phase !== 'closing') draft.update({ awaited: awaited || `its volumes (${part.phase})` });
     const isOverdue = this.elapsedMs('part', `${draft.running.id} ${phase} ${awaited}`) >= CLOSED_WAIT_MS_MAX;
     if (phase === 'backing-up' && ownsMaintenance === true && awaited !== '' && isOverdue)
       this.giveUp(

@@ -8,6 +8,7 @@ import { submit } from '../../../testing/deploy-world.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { StackWorld } from '../../../testing/stack-world.ts';
 import { digestOf, UpgradeWorld } from '../../../testing/upgrade-world.ts';
+import { routeWarnings } from '../../api/operator/routes/route-draft.ts';
 import { computeActivities } from '../../monitoring/problems/activities.ts';
 import { upgradeProblems } from '../../monitoring/problems/upgrade-problems.ts';
 import { withEndedOperation } from '../../volumes/local-volumes/operations/operation-records.ts';
@@ -212,6 +213,12 @@ describe('a release that restores on failure', () => {
     await shop.submit(withData(image), declaring('restore'));
     return shop;
   }
+
+  it('gives no advice on the maintenance that it ends itself', async () => {
+    const shop = await backingUp();
+    await shop.reachClosing();
+    expect(routeWarnings(shop.store.view, shop.service('shop_web').spec).join()).not.toContain('maintenance off');
+  });
 
   it('stops what a backup would pause, and closes the routes only after its first pass', async () => {
     const shop = await backingUp();

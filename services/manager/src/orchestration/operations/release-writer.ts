@@ -9,7 +9,7 @@ import type {
   SubmitDeployRequest,
 } from '@skep/contracts';
 import { writeServices } from '@skep/deploy';
-import { historyOf, toReleasedService } from '@skep/orchestration';
+import { hasOpenWork, historyOf, toReleasedService } from '@skep/orchestration';
 import { type CallContext, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import { contentOf, nameOf, servicesOfStack } from '../../state/revision-content.ts';
 import { resumeFailedUpdates } from '../revisions/present-state.ts';
@@ -137,7 +137,9 @@ async function writeDeploy(
   const hasChanged = submission.changesObjects || removals.length + writes.created.length + writes.updated.length > 0;
   return (after) => {
     after.update({ writes });
-    recordDeploy(after, { ...submission, step: hasChanged ? 'applied' : 'unchanged', written: { items, prunes } });
+    // A deploy that is repeated after a timeout must get the verdict of the work that still runs.
+    const isRelease = hasChanged || applied.some(({ service }) => hasOpenWork(after.view, service, after.timeline));
+    recordDeploy(after, { ...submission, step: isRelease ? 'applied' : 'unchanged', written: { items, prunes } });
   };
 }
 

@@ -235,6 +235,15 @@ describe('a route that has failed a release, and has no visitors', () => {
     return site;
   }
 
+  it('is looked at when its release ends, and again as soon as the proxy can have answered', async () => {
+    const site = await broken();
+    const [{ view }, { nowMs }, { id }] = [site.store, site.fixture.clock, site.service('shop_front')];
+    const recorder = site.elect();
+    const [object] = view.list('revision').filter(({ state }) => state === 'failed');
+    expect(recorder.keysOf({ kind: 'revision', object }, view)).toEqual([id]);
+    expect(recorder.compute(view, id, nowMs).requeueAtMs - nowMs).toBeLessThan(1_000);
+  });
+
   it('is a problem, and is requested once a minute, until it answers', async () => {
     const site = await broken();
     await site.pass(240);

@@ -135,18 +135,27 @@ describe.each([
     expect(world.revisions[0].error).toContain('shop_work runs once, and has not ended within the timeout. It keeps');
   });
 
-  it.each(['running', 'failed'])('does not count for a later release, during which it is %s', async (outcome) => {
+  it.each([
+    ['web:2', 'complete', 'succeeded'],
+    ['web:2', 'failed', 'failed'],
+    ['web:3', 'failed', 'failed'],
+  ])('is awaited by the next deploy, of %s, and decides it when it is %s', async (web, outcome, state) => {
     const world = await working(90);
-    await world.release(file('web:3', 2), options(1));
+    await world.release(file(web, 2), { revision: { timeoutMs: 600_000 } });
+    expect(statesOf(world)).toEqual(['deploy succeeded', 'deploy failed', 'deploy converging']);
     world.outcome = outcome;
     await world.pass(15);
-    expect(statesOf(world).at(-1)).toBe('deploy succeeded');
+    expect(statesOf(world).slice(2)).toEqual([`deploy ${state}`]);
   });
 
-  it('does not hold up the rollback of a later release', async () => {
+  it('is neither stopped nor repeated by the rollback of a later release, which does not wait to serve', async () => {
     const world = await working(90);
     await world.release(file('bad', 2), options(90));
-    expect([statesOf(world).at(-1), isAtWork(world)]).toEqual(['rollback succeeded', true]);
+    expect([world.service('shop_web').spec.task.container.image, isAtWork(world)]).toEqual(['web:2', true]);
+    world.outcome = 'failed';
+    await world.pass(30);
+    const runs = world.started.filter(({ spec }) => spec.container.image === 'once:2');
+    expect([statesOf(world).at(-1), runs.length]).toEqual(['rollback succeeded', 1]);
   });
 
   it('is not cut off by a deploy that would replace it', async () => {
@@ -181,7 +190,7 @@ describe('a worker with restart: "no"', () => {
 
   it('does not fail a rollback to a revision that succeeded with it', async () => {
     const world = new StackWorld();
-    await world.release(file(1), { seconds: 40 });
+    await world.docker(file(1));
     await world.release(file(2, { 'x-run-once': false }));
     await world.rollBack();
     expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });

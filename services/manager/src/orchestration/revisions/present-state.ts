@@ -1,7 +1,14 @@
 // Brings a stack's history up to date with what runs, which may have changed or recovered since its newest revision.
 import type { Service } from '@skep/contracts';
 import { formerVersions, normaliseOrigin } from '@skep/objects';
-import { historyOf, judgeChanges, keepsData, toReleasedService, withResumedFailure } from '@skep/orchestration';
+import {
+  hasOpenWork,
+  historyOf,
+  judgeChanges,
+  keepsData,
+  toReleasedService,
+  withResumedFailure,
+} from '@skep/orchestration';
 import { areSameServices, contentOf, nameOf, type RecordedService, recordStack } from '../../state/revision-content.ts';
 import { hasUndoneUpdate, isCanary, type RevisionHistory } from './revision-history.ts';
 import { ROLLBACK_TIMEOUT_MS } from './rollbacks.ts';
@@ -81,7 +88,8 @@ export function findHealthy({ view, services, nowMs, timeline }: RevisionHistory
     const { verdict, wait, unstable } = states[at] ?? {};
     // The next change cuts a monitor period short, unless the service has failed before.
     const isMonitored = verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable;
-    return !isCanary(service) && (verdict === 'succeeded' || (isMonitored && !changes[at]?.toleratesPause));
+    if (isCanary(service) || hasOpenWork(view, service, timeline)) return false;
+    return verdict === 'succeeded' || (isMonitored && !changes[at]?.toleratesPause);
   });
 }
 

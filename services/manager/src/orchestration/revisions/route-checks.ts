@@ -125,6 +125,10 @@ export class RouteChecks {
     return round.results ?? [];
   }
 
+  isRechecking(serviceId: string): boolean {
+    return this.rechecks.get(serviceId)?.nextAtMs === Infinity;
+  }
+
   private checksOf({ id, watch }: StackRevision): Checks {
     this.forgetEnded();
     const checks = this.checks.get(id) ?? { token: watch?.token, before: [] };

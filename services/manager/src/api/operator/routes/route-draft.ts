@@ -17,6 +17,7 @@ import {
   STACK_LABEL,
   VERSION_OF_LABEL,
 } from '@skep/objects';
+import { runningOperationOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { findCertificateProblem } from '../../../routes/user-certificate.ts';
@@ -190,7 +191,9 @@ export function routeWarnings(view: StoreView, spec: ServiceSpec): readonly stri
   const isOff = settings?.enabled !== true;
   const warnings = isOff ? ['Its routes are not served until an admin runs "swarmctl proxy enable".'] : [];
   const stack = maintenanceStackOf(view, spec);
-  if (stack !== undefined) warnings.push(`Its routes answer 503 until "swarmctl stack maintenance off ${stack}".`);
+  // An operation that has closed the routes opens them itself.
+  if (stack !== undefined && runningOperationOf(view, stack)?.ownsMaintenance !== true)
+    warnings.push(`Its routes answer 503 until "swarmctl stack maintenance off ${stack}".`);
   for (const node of view.list('node')) {
     const isStale = node.status.state !== 'down' && node.status.proxyBehind === true;
     if (!isStale || !isProxyNode(settings, node)) continue;
