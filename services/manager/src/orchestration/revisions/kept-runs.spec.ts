@@ -188,6 +188,13 @@ describe('a worker with restart: "no"', () => {
     expect(world.revisions[0].state).toBe('succeeded');
   });
 
+  it('replaces one that was a server', async () => {
+    const world = new StackWorld();
+    await world.release(file(1, { restart: 'always' }));
+    await world.release(file(2));
+    expect(world.started.at(-1).spec.container.image).toBe('worker:2');
+  });
+
   it('does not fail a rollback to a revision that succeeded with it', async () => {
     const world = new StackWorld();
     await world.docker(file(1));

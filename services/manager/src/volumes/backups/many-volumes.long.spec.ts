@@ -49,6 +49,7 @@ function aWorld(count, featureLevel = 13) {
   Object.assign(world.releases, {
     findRunning: () => Promise.resolve({ revision: REVISION }),
     isHealthy: () => true,
+    mustClose: () => false,
     viewAt: () => store.view,
     restore: () => Promise.resolve(REVISION),
     awaitVerdict: () => Promise.resolve({ state: 'succeeded' }),

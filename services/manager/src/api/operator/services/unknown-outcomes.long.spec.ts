@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { unrecorded } from '../../../../testing/deploy-world.ts';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeStatusChanges } from '../../../orchestration/dispatcher/status-collector.ts';
 
@@ -140,9 +141,23 @@ describe.each(['replicated', 'replicated-job'])('a lost migration in the mode %s
   );
 });
 
-it('does not start a lost set-up step in a rollback to a revision in which it had not ended', async () => {
+/** Revision 1 has succeeded while its work ran. Work that revision 2 replaces fails first, as a deploy demands. */
+async function replacing(first, second) {
   const world = Object.assign(new StackWorld(), { outcome: 'running' });
-  for (const command of ['v1', 'v2']) await world.release({ migrate: file(command).migrate }, { seconds: 40 });
+  await world.release(first, { revision: { stacks: unrecorded(world.control) } });
+  await world.release(first, { seconds: 40 });
+  const nextState = world.nextState.bind(world);
+  const ends = ({ serviceName, spec, status }) =>
+    serviceName.slice('shop_'.length) in second && spec.restart?.condition === 'none' && status.state === 'running';
+  world.nextState = (task) => (ends(task) ? 'failed' : nextState(task));
+  await world.pass(2);
+  world.nextState = nextState;
+  await world.release(second, { prune: true, seconds: 40 });
+  return world;
+}
+
+it('does not start a lost set-up step in a rollback to a revision in which it had not ended', async () => {
+  const world = await replacing({ migrate: file('v1').migrate }, { migrate: file('v2').migrate });
   world.setNodeState(runsOf(world).at(-1).nodeId, 'down');
   await COMMANDS.wait(world);
   await world.rollBack();
@@ -155,9 +170,7 @@ describe('a lost service that has only restart "no"', () => {
   const countRuns = (world) => world.started.filter(({ serviceName }) => serviceName !== 'shop_web').length;
 
   async function lost(first, minutes = 6) {
-    const world = Object.assign(new StackWorld(), { outcome: 'running' });
-    for (const services of [first, { import: work(2) }])
-      await world.release({ ...services, web }, { prune: true, seconds: 40 });
+    const world = await replacing({ ...first, web }, { import: work(2), web });
     const { nodeId } = world.started.findLast(({ serviceName }) => serviceName === 'shop_import');
     world.setNodeState(nodeId, 'down');
     const nextState = world.nextState.bind(world);

@@ -63,6 +63,8 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
 
 /** Throws RpcError if a release would cut off work that runs once. It waits instead for work that a service awaits. */
 export function refuseStoppedRun(view: StoreView, after: Service): void {
+  // A server that the file turns into such work has no end to wait for.
+  if (!runsOnce(view.get('service', after.id) ?? after, view.list('service'))) return;
   if (!stopsRun(view, after) || runningMigrationOf(view, after) !== undefined) return;
   const { name } = after.spec.annotations;
   throw new RpcError(
