@@ -230,8 +230,8 @@ async function lose(workers: WorkerLink, taskCount: number): Promise<void> {
 /** Starts what only a leader does, and returns the way to end it. */
 function lead(): () => Promise<void> {
   const term = new AbortController();
-  dispatcher = new Dispatcher(dependencies);
   const failures = new ControllerFailures({ ...dependencies, observer: { observeControllerError: () => undefined } });
+  dispatcher = new Dispatcher({ ...dependencies, failures });
   const controllers = createControllers({ ...dependencies, failures });
   const running = Promise.all([dispatcher, ...controllers].map((part) => part.run(term.signal)));
   return async () => {

@@ -948,7 +948,7 @@ export type {
   ListImageUpdatesRequest,
   ListImageUpdatesResponse,
   OutdatedDigest,
-  StackOperations,
+  StackUpgrades,
   TagCheck,
   Upgrade,
   UpgradeOutcome,

@@ -146,8 +146,8 @@ export interface Upgrade {
   readonly operationId?: string;
 }
 
-/** Exists while a stack has services, once it has had an operation or a schedule for upgrades. */
-export interface StackOperations {
+/** A stack's operations of all kinds. Exists while it has services, once it has had one or a schedule for upgrades. */
+export interface StackUpgrades {
   /** The stack's name. */
   readonly id: string;
   readonly meta: Meta;

@@ -11,7 +11,7 @@ import type {
   Secret,
   Service,
   StackMaintenance,
-  StackOperations,
+  StackUpgrades,
   TagCheck,
   StackRevision,
   StandaloneContainer,
@@ -44,7 +44,7 @@ export interface StoredObjects {
   readonly maintenance: StackMaintenance;
   readonly tag: TagCheck;
   /** Holds operations of every kind. The name is a stored format. */
-  readonly upgrade: StackOperations;
+  readonly upgrade: StackUpgrades;
 }
 
 export type ObjectKind = keyof StoredObjects;

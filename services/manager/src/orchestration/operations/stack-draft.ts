@@ -1,5 +1,5 @@
 import { mustExist } from '@skep/base';
-import type { Operation, OperationKind, StackOperations, StackRevision, VolumeOperation } from '@skep/contracts';
+import type { Operation, OperationKind, StackUpgrades, StackRevision, VolumeOperation } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { awaitsRestoredStack, operationsOfStack, stackRestoreOf, type Timeline } from '@skep/orchestration';
 import { type Change, removalOf, type StoreView, writeOf } from '@skep/store';
@@ -26,7 +26,7 @@ export class StackDraft extends RevisionHistory {
   ended: readonly Operation[];
   /** Changes of other objects, for the same transaction. */
   others: readonly Change[] = [];
-  schedule: StackOperations['schedule'];
+  schedule: StackUpgrades['schedule'];
   private readonly initial: Pick<StackDraft, 'operation' | 'ended' | 'schedule'>;
 
   constructor(view: StoreView, stack: string, nowMs: number, timeline?: Timeline) {
