@@ -33,6 +33,7 @@ export { probeMachine } from './lab/machine-probe.ts';
 export type { Load } from './lab/probe.ts';
 export { Probe } from './lab/probe.ts';
 export type { HttpAnswer, HttpOutcome, LoadSummary } from './lab/probe-protocol.ts';
+export { S3_CREDENTIALS, S3_KEYS, serveS3 } from './lab/s3-server.ts';
 export type { TarMember } from './lab/tar-archive.ts';
 export { writeTar } from './lab/tar-archive.ts';
 export type { TestImage, WebAnswer } from './lab/test-image.ts';

@@ -2,15 +2,16 @@ import { writeFileSync } from 'node:fs';
 import {
   condaForgeProgram,
   createRepository,
-  eventually,
   type LabCluster,
   type LabHost,
   type LabProcess,
+  S3_CREDENTIALS,
+  S3_KEYS,
+  serveS3,
 } from '@skep/testing';
 
 const PORT = 9000;
 const BUCKET = 'backups';
-const KEYS = { AWS_ACCESS_KEY_ID: 'lab-access-key', AWS_SECRET_ACCESS_KEY: 'lab-secret-key' };
 
 /** Undefined if rclone cannot be installed here. Debian's is too old to serve S3. */
 export const RCLONE = await condaForgeProgram('rclone', 'rclone', { ignoresPath: true });
@@ -30,17 +31,8 @@ export async function startS3Server(host: LabHost, password: string): Promise<S3
   const directory = `${host.directory}/s3`;
   createRepository(`${directory}/${BUCKET}`, password);
   const address = `${host.address}:${PORT}`;
-  const flags = ['--config', '/dev/null', '--addr', address, '--auth-key', Object.values(KEYS).join(',')];
-  const process = await host.spawn([RCLONE ?? 'rclone', 'serve', 's3', ...flags, directory]);
-  await eventually(
-    async () => {
-      const { stdout } = await host.exec(['ss', '-Hltn', `sport = :${PORT}`]);
-      if (stdout === '') throw new Error(`nothing listens on ${address}`);
-    },
-    { timeoutMs: 60_000, what: 'the S3 server' },
-  );
-  const lines = Object.entries(KEYS).map(([name, value]) => `${name}=${value}\n`);
-  return { repository: `s3:http://${address}/${BUCKET}`, credentials: lines.join(''), environment: KEYS, process };
+  const process = await serveS3(host, RCLONE ?? 'rclone', directory, address);
+  return { repository: `s3:http://${address}/${BUCKET}`, credentials: S3_CREDENTIALS, environment: S3_KEYS, process };
 }
 
 /** Starts a server on the cluster's client, and makes it the backup repository. */

@@ -5,6 +5,7 @@
 import { dirname } from 'node:path';
 import { condaForgeProgram, DATA_PLANE_PACKAGES, forgetClientSettings, probeMachine } from '@skep/testing';
 import { benchAttachments } from './attachments.ts';
+import { benchBackups } from './backups.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { benchCli } from './cli.ts';
 import { benchDashboard } from './dashboard.ts';
@@ -65,6 +66,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   programming: benchProgramming,
   rollouts: () => benchRollouts(parseBenchOptions(options)),
   snapshot: benchSnapshot,
+  backups: () => benchBackups(options),
   'volume-move': () => benchVolumeMove(options),
   'image-copies': () => benchImageCopies(options),
   outages: benchOutages,
@@ -78,7 +80,17 @@ const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage', 'memory']);
 const WITHOUT_LAB: ReadonlySet<string> = new Set(['memory', 'placements', 'scale', 'snapshot']);
 
 /** What benchmarks run beside the lab's own programs. */
-const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream', 'rsync'];
+const PACKAGES = [
+  'etcd-server',
+  'gcc',
+  'libc6-dev',
+  'wrk',
+  'haproxy',
+  'nginx-light',
+  'libnginx-mod-stream',
+  'rsync',
+  'restic',
+];
 
 /** Options belong to the benchmark before them. */
 const firstOption = process.argv.findIndex((argument) => argument.startsWith('--'));

@@ -96,6 +96,11 @@ export class LabHost {
     return LabProcess.start(this.#site.launcher, argv, options);
   }
 
+  /** The numbers of the processes on this host, with those in its containers. */
+  pids(): number[] {
+    return findMarkedProcesses(labMarks(this.#site.labName, this.name)).map(({ pid }) => pid);
+  }
+
   /** Starts the engine and waits until it answers; does nothing if it runs. */
   startEngine(): Promise<void> {
     return this.#mustHaveEngine().start();
