@@ -1,6 +1,6 @@
 import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { messageOf } from '@skep/base';
+import { messageOf, mustExist } from '@skep/base';
 import { DockerError } from '@skep/docker-api/error';
 import { timeoutSignal } from '@skep/ports';
 import type { HelperEngine } from './helper-engine.ts';
@@ -39,6 +39,8 @@ export interface HelperExit {
 }
 
 export interface Helper {
+  /** Of its container. */
+  readonly id: string;
   readonly stdin: Writable;
   /** It must be read, or the helper blocks. It ends when `exited` settles, at the latest. */
   readonly stdout: Readable;
@@ -109,7 +111,7 @@ export async function startHelper(engine: HelperEngine, spec: HelperSpec, option
       .finally(() => clearTimeout(timer));
     // The caller may be busy with the streams when it rejects.
     exited.catch(() => undefined);
-    return { stdin: socket, stdout, exited };
+    return { id: mustExist(id, "the helper's container"), stdin: socket, stdout, exited };
   } catch (error) {
     return abandon(error);
   }

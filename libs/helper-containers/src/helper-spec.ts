@@ -47,6 +47,9 @@ export interface HelperSpec {
   readonly environment?: Readonly<Record<string, string>>;
   readonly volumes?: readonly HelperVolume[];
   readonly binds?: readonly HelperBind[];
+  /** Where it has an empty volume, which the engine deletes with the container. */
+  readonly scratchPath?: string;
+  readonly hostname?: string;
   readonly capabilities?: readonly string[];
   /** The node's network, resolver and CA certificates. Implies `hostUsers`. Default: no network. */
   readonly hostNetwork?: boolean;
@@ -106,6 +109,7 @@ export function toContainerBody(spec: HelperSpec, imageId: string, binds: readon
     Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/tmp', 'LC_ALL=C'],
     User: spec.image === undefined ? '0:0' : '65534:65534',
     WorkingDir: '/',
+    Hostname: spec.hostname ?? '',
     Labels: { [OPERATION_LABEL]: spec.operationId },
     Healthcheck: { Test: ['NONE'] },
     OpenStdin: true,
@@ -144,6 +148,7 @@ export function toContainerBody(spec: HelperSpec, imageId: string, binds: readon
           ReadOnly: readOnly,
           VolumeOptions: { NoCopy: true },
         })),
+        ...(spec.scratchPath === undefined ? [] : [{ Type: 'volume', Target: spec.scratchPath }]),
       ],
     },
   };

@@ -2,6 +2,10 @@ import type { RepositorySnapshot } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { Restic, ResticCall } from '../src/volumes/backups/restic/restic.ts';
 import { MISSING_REPOSITORY } from '../src/volumes/backups/restic/restic-output.ts';
+import { DATA_PATH, GATED_SCRIPT, READY_LINE } from '../src/volumes/backups/restic/restic-scripts.ts';
+import type { VolumeWatcher } from '../src/volumes/backups/saving/volume-watcher.ts';
+import type { WatcherVerb } from '../src/volumes/backups/saving/watcher-script.ts';
+import type { OperationRun } from '../src/volumes/local-volumes/operations/operation-run.ts';
 import type { FakeDisk } from './fake-scripts.ts';
 
 /** What the engine of a `Restic` must be. */
@@ -22,6 +26,11 @@ export class FakeRestic {
   lock: 'shared' | 'exclusive' | undefined;
   /** Such commands get no answer. */
   stalls = (_call: ResticCall): boolean => false;
+  /** Whether a volume is too large to be copied on its node. */
+  isLarge = (volume: string): boolean => volume.length % 2 === 0;
+  canCopy = (): boolean => true;
+  /** What the watchers have copied, by path. */
+  private readonly copies = new Map<string, string>();
   private readonly clock: Clock;
   private count = 0;
 
@@ -37,6 +46,28 @@ export class FakeRestic {
     const lines = await this.answer(restic, engine, call);
     await engine.step(signal);
     return lines;
+  }
+
+  /** Stands in for `volumeWatchers.start`. */
+  async watch({ context, operation, signal }: OperationRun): Promise<VolumeWatcher> {
+    const engine = context.pool.engine(operation.sourceNodeId) as unknown as ResticHost;
+    const marks = new Map<string, string>();
+    const copyOf = (name: string): string => `/copies/${operation.id}/${name}`;
+    const answer = (verb: WatcherVerb, name: string): string => {
+      const text = engine.volumes.get(name) ?? '';
+      if (verb === 'weigh') return this.isLarge(name) ? '1 ' : '1 1';
+      if (verb === 'compare') return marks.get(name) === text ? 'same' : 'changed';
+      if (verb === 'mark') marks.set(name, text);
+      if (verb === 'copy' && !this.canCopy()) return '11';
+      if (verb === 'copy') this.copies.set(copyOf(name), text);
+      return '0';
+    };
+    await engine.step(signal);
+    const ask: VolumeWatcher['ask'] = async (verb, names) => {
+      await engine.step(signal);
+      return names.map((name) => answer(verb, name));
+    };
+    return { ask, copyOf, end: () => undefined };
   }
 
   private async answer(restic: Restic, engine: ResticHost, call: ResticCall): Promise<readonly string[]> {
@@ -62,7 +93,7 @@ export class FakeRestic {
       engine.volumes.set(volume?.name ?? '', this.snapshots.find(({ id }) => id === command.at(-1))?.data);
     } else if (purpose === 'list the locks' && this.lock !== undefined) {
       const time = new Date(this.clock.wallTimeMs());
-      return [JSON.stringify({ time, exclusive: this.lock === 'exclusive', hostname: 'other', pid: 7 })];
+      return [JSON.stringify({ time, exclusive: this.lock === 'exclusive', hostname: 'other' })];
     } else if (purpose === 'mark snapshots as good' || command.includes('forget')) {
       needs('exclusive');
       this.snapshots = this.snapshots.flatMap((one) => {
@@ -77,11 +108,21 @@ export class FakeRestic {
 
   private async save(engine: ResticHost, call: ResticCall, signal: AbortSignal): Promise<string> {
     const { command, feed, volumes: [volume] = [] } = call;
-    let data = engine.volumes.get(volume?.name ?? '') ?? '';
-    await feed?.({ writable: true, write: (chunk: Buffer) => Boolean((data += chunk.toString())) } as never, signal);
+    const isGated = command.includes(GATED_SCRIPT);
+    if (isGated) call.onLine?.(READY_LINE);
+    let input = '';
+    await feed?.({ writable: true, write: (chunk: Buffer) => Boolean((input += chunk.toString())) } as never, signal);
+    const data = volume
+      ? (engine.volumes.get(volume.name) ?? '')
+      : (this.copies.get(call.binds?.[0]?.source ?? '') ?? input);
+    if (isGated) {
+      if (this.stalls(call)) await this.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
+      call.onLine?.(JSON.stringify({ message_type: 'verbose_status', item: `${DATA_PATH}/` }));
+      await engine.step(signal);
+    }
     const tags = command.filter((_, index) => command[index - 1] === '--tag');
     const id = this.newId();
-    this.snapshots.push({ id, takenAtMs: this.clock.wallTimeMs(), tags, data });
+    this.snapshots.push({ id, takenAtMs: Date.parse(`${command[command.indexOf('--time') + 1]}Z`), tags, data });
     const totals = { total_bytes_processed: data.length, total_files_processed: Number(data !== '') };
     return JSON.stringify({ message_type: 'summary', snapshot_id: id.slice(0, 8), ...totals });
   }

@@ -10,6 +10,7 @@ import { planUndo } from '../src/api/operator/backups/undo-plan.ts';
 import { backupRunner } from '../src/volumes/backups/backup-runner.ts';
 import { RepositoryTurns } from '../src/volumes/backups/restic/repository-turns.ts';
 import { Restic } from '../src/volumes/backups/restic/restic.ts';
+import { volumeWatchers } from '../src/volumes/backups/saving/volume-watcher.ts';
 import { restoreRunner } from '../src/volumes/backups/restore-runner.ts';
 
 const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
@@ -25,9 +26,10 @@ export function aWorld({ data, wal } = {}) {
   const saves = [];
   vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
     const paused = [world.source, world.target].map(({ containers }) => containers.some(({ isPaused }) => isPaused));
-    if (call.purpose === 'back up the volume') saves.push([call.volumes[0].name, ...paused]);
+    if (call.purpose === 'back up the volume') saves.push([call.volumes?.[0].name ?? 'a copy', ...paused]);
     return repository.run(this, call);
   });
+  vi.spyOn(volumeWatchers, 'start').mockImplementation((run) => repository.watch(run));
   world.put('cluster', aCluster({ backups: SETTINGS }));
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   world.source.volumes.delete('wal');

@@ -203,6 +203,7 @@ export class VolumeWorld {
       timeline,
       logger: silentLogger(),
       progress: new OperationProgress(),
+      budgets: new Map(),
       releases: this.releases,
     };
     const context = parts as unknown as VolumeDataContext;

@@ -35,6 +35,7 @@ import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
 import { TrafficMonitor } from '../monitoring/traffic/traffic-monitor.ts';
 import { UsageMonitor, type UsageMonitorDependencies } from '../monitoring/usage/usage-monitor.ts';
 import { ControllerFailures } from '../state/reconcile/controller-failures.ts';
+import type { NodeBudget } from '../volumes/local-volumes/operations/node-budget.ts';
 import { createMoveComponents } from '../volumes/local-volumes/move-components.ts';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
 import type { ApiWiring } from './api-wiring.ts';
@@ -71,7 +72,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const ask: Dispatcher['ask'] = async (...question) => dispatcher.ask(...question);
   const routeChecks = new RouteChecks({ store, answers: traffic, ask });
   const releases = new RevisionReleases({ ...steady, timeline });
-  const volumeData = { ...steady, timeline, pool, releases, images: wiring.images, progress: wiring.volumeProgress };
+  const { images, volumeProgress: progress } = wiring;
+  const volumeData = { ...steady, timeline, pool, releases, images, progress, budgets: new Map<string, NodeBudget>() };
   const components = [
     leading.timeline.hold(timeline),
     failures,

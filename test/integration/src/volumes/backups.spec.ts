@@ -146,6 +146,11 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
 
   it('pause a task by default without ending it, and resume it while the leader is gone', async () => {
     const before = await taskOf('shop_web');
+    // With so many files, restic reads the volume itself during the pause, and takes a while for the large one.
+    await inside(
+      'shop_web',
+      'cd /data; seq 5000 | xargs touch; truncate -s 700M large; (while [ -e large ]; do touch -c large; sleep 0.1; done) >/dev/null 2>&1 &',
+    );
     await must('volume', 'backup', '--detach', 'shop_files');
     await until('the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).not.toBe(''));
     await fixture.cluster.node('m1').kill();
@@ -157,6 +162,23 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await docker('ps', '-q', '-f', 'status=paused')).toBe('');
     expect((await taskOf('shop_web')).id).toBe(before.id);
     expect((await backups('shop_files')).map(({ method }) => method)).toEqual(['stop', 'pause']);
+  });
+
+  it.each([
+    ['small', 'rm -f /data/*'],
+    ['large', 'cd /data; seq 5000 | xargs touch'],
+  ])('have a %s volume as it was during the pause, while it is written', async (_, fill) => {
+    await inside('shop_web', fill);
+    // The writer never leaves the two files more than one line apart.
+    const write = 'n=0; while [ ! -e /tmp/end ]; do n=$((n + 1)); echo $n >>/data/0first; echo $n >>/data/last; done';
+    await inside('shop_web', `rm -f /tmp/end /data/0first /data/last; (${write}) >/dev/null 2>&1 &`);
+    const id = (await must('volume', 'backup', 'shop_files')).trim();
+    await inside('shop_web', 'touch /tmp/end');
+    const lastLineOf = async (name) => Number((await restic(`restic dump ${id} /data/${name} | tail -n 1`)).stdout);
+    const [first, last] = await Promise.all(['0first', 'last'].map(lastLineOf));
+    expect(last).toBeGreaterThan(0);
+    expect([last, last + 1]).toContain(first);
+    await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toMatch(/^\w{64}$/m));
   });
 
   it('fail for a volume that has become empty', async () => {

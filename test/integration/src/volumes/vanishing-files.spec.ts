@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { clusterForFile } from '../cluster-fixture.ts';
 
 /**
- * restic's REST protocol, in memory. One list of locks names a file that is gone: that of the first backup's final
- * pass. So does the next list of snapshots after a request for /forget.
+ * restic's REST protocol, in memory. One list of locks names a file that is gone: the one after the first
+ * snapshot. So does the next list of snapshots after a request for /forget.
  */
 const SERVER = `
 const [files, outdated] = [new Map(), new Set()];

@@ -1,4 +1,4 @@
-import { Restic } from '@skep/manager/leadership';
+import { Restic, volumeWatchers } from '@skep/manager/leadership';
 import type { FakeRestic } from '@skep/manager/testing/fake-restic';
 import type { SimScheduler } from '@skep/testing/simulation';
 import { replaceMethod } from '../mutation-tools.ts';
@@ -12,7 +12,7 @@ class VirtualTimeout {
 }
 
 /**
- * Replaces what a leader reaches without a dependency: restic, and the timers that limit helper containers. Call it
+ * Replaces what a leader reaches without a dependency: restic, the watcher of a backup's volumes, and the timers that limit helper containers. Call it
  * after `replaceGlobals`. Returns the way back.
  */
 export function replaceOutside(scheduler: SimScheduler, repository: FakeRestic): () => void {
@@ -32,7 +32,9 @@ export function replaceOutside(scheduler: SimScheduler, repository: FakeRestic):
       return repository.run(this, call);
     };
   });
+  const restoreWatchers = replaceMethod(volumeWatchers, 'start', () => (run) => repository.watch(run));
   return () => {
+    restoreWatchers();
     restoreRestic();
     Object.assign(globalThis, outer);
   };

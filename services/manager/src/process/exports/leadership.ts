@@ -20,6 +20,7 @@ export { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
 export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';
 export { ReplicationError } from '../../state/replicated-store.ts';
 export { Restic } from '../../volumes/backups/restic/restic.ts';
+export { volumeWatchers } from '../../volumes/backups/saving/volume-watcher.ts';
 export { SnapshotWriter } from '../../volumes/backups/restic/snapshot-writer.ts';
 export { OperationProgress } from '../../volumes/local-volumes/operation-progress.ts';
 export { OperationGroup } from '../../volumes/local-volumes/operations/operation-group.ts';

@@ -1,38 +1,31 @@
-import { Permits } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import type { StackRevision, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { currentCopyOf, describeCommit, findUntagged, repositorySinceMs } from '@skep/objects';
+import { currentCopyOf, describeCommit, findUntagged, type RepositorySnapshot, repositorySinceMs } from '@skep/objects';
 import { revisionDigestOf } from '../../state/revision-content.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
-import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
-import type { OperationGroup, OperationRunner } from '../local-volumes/operations/operation-group.ts';
+import { allSettled, type OperationGroup, type OperationRunner } from '../local-volumes/operations/operation-group.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { BACKUP_STATE } from '../local-volumes/operations/operation-state.ts';
-import { holdsUsersSinceMs } from '../local-volumes/operations/phases.ts';
 import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
-import { awaitStopTurn, UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
-import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
-import { isStopping } from './policies/backup-sets.ts';
-import { unpauseUsers, whilePaused } from './saving/paused-containers.ts';
-import type { RepositoryTurns } from './restic/repository-turns.ts';
-import { withLockWait } from './restic/repository-locks.ts';
+import { policyOf } from './policies/volume-policies.ts';
 import { mustShareRepository, openRepository } from './restic/opening.ts';
 import { resticOf } from './restic/operation-restic.ts';
+import type { RepositoryTurns } from './restic/repository-turns.ts';
 import { ResticFailure } from './restic/restic.ts';
+import type { Draft } from './restic/snapshot-writer.ts';
 import { tidyRepository } from './restic/tidying.ts';
-import { policyOf } from './policies/volume-policies.ts';
-import { VolumeSaver, type WholeBackup } from './saving/volume-saver.ts';
+import { unpauseUsers } from './saving/paused-containers.ts';
+import { releaseUsers, saveAll } from './saving/save-all.ts';
+import { checkContents, examineVolumes, planVolumes, type WholeBackup } from './saving/saved-volumes.ts';
 
 /** The least clock skew that is recorded. A smaller one does not matter for the age of a backup. */
 const CLOCK_SKEW_MS_MIN = 5 * 60_000;
 const UNTAGGED = 'The backup is complete. It may be listed under a new ID later. Both IDs work.';
 const RELEASE_WAIT_MS_MAX = 60 * 60_000;
 const RELEASE_POLL_MS = 500;
-/** The parts of a stack's backup that read data at the same time. */
-const PARALLEL_PARTS_MAX = 4;
 const BACKUP_ID_LENGTH = 8;
 
 /** An interrupted backup lets the volumes' users run again, and starts over. */
@@ -44,7 +37,8 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
       if (BACKUP_STATE.read(lead.operation).snapshotId === '') {
         await releaseUsers(group);
         const revision = stack && (await awaitRunningRevision(lead, stack.name));
-        await turns.share(lead.signal, () => backUp(group, turns, revision));
+        const lane = BACKUP_STATE.read(lead.operation).beforeRelease === 0 ? 'backup' : 'urgent';
+        await turns.share(lead.signal, () => group.inTurn({ lane, shares: 1 }, () => backUp(group, turns, revision)));
       }
       const { beforeRelease, backupId, isScheduled } = BACKUP_STATE.read(lead.operation);
       if (stack && beforeRelease !== 0)
@@ -103,18 +97,6 @@ async function compareClocks(run: OperationRun): Promise<void> {
   }
 }
 
-async function releaseUsers(group: OperationGroup): Promise<void> {
-  const isHeld = ({ operation }: OperationRun): boolean =>
-    BACKUP_STATE.read(operation).pausedIds.length > 0 || holdsUsersSinceMs(operation) !== undefined;
-  await resumeUsers(
-    group,
-    group.parts.filter(({ operation }) => operation.stopsUsers || operation.stoppedContainerIds.length > 0),
-  );
-  if (!group.parts.some(isHeld)) return;
-  await group.each(unpauseUsers);
-  await group.save({ holdsUsers: false, parameters: BACKUP_STATE.write({ pausedIds: [] }) });
-}
-
 /**
  * Waits until no release is under way, since the data would then fit neither revision, and returns the running one.
  * Undefined if the stack is too large to have a revision.
@@ -142,29 +124,26 @@ async function backUp(
   await group.save({ phase: 'preparing' });
   const restic = resticOf(lead, lead.operation.sourceNodeId);
   const sinceMs = repositorySinceMs(view.cluster());
-  const [found] = await Promise.all([openRepository(view, restic), group.each(identifyCopies)]);
-  await mustShareRepository(group.parts.map((run) => resticOf(run, run.operation.sourceNodeId)));
   const whole = stack && describeWhole(group, revision);
-  const savers = await group.each((run) => VolumeSaver.plan(run, turns, found ?? [], whole));
-  const saverOf = (run: OperationRun): VolumeSaver => mustExist(savers[group.parts.indexOf(run)], "a part's saver");
-  await saveAll(group, saverOf, turns);
-  for (const saver of savers) saver.checkContents();
+  const open = async (): Promise<readonly RepositorySnapshot[] | undefined> => {
+    const snapshots = await openRepository(view, restic);
+    await mustShareRepository(group.parts.map((run) => resticOf(run, run.operation.sourceNodeId)));
+    return snapshots;
+  };
+  const [found, sources] = await allSettled([open(), examineVolumes(group), identifyCopies(...group.parts)]);
+  const volumes = planVolumes(sources, { turns, found: found ?? [], whole });
+  await saveAll(group, volumes, turns);
+  for (const { watcher } of volumes) watcher?.end();
+  for (const volume of volumes) checkContents(volume);
   if (stack) {
     const running = await context.releases.findRunning(stack.name, lead.signal);
     if (running === undefined || running.revision?.content !== revision?.content)
       throw new Interruption('the stack was deployed');
   }
   await group.save({ phase: 'finishing' });
-  await saverOf(lead).writer.commit(
-    view.cluster()?.id ?? '',
-    savers.flatMap(({ drafts }) => drafts),
-  );
-  // Only a listing has the snapshots' times. The backup is complete, so it does not fail for want of them.
-  const listed = await restic.snapshots().catch(() => []);
-  const takenAtMsOf = (run: OperationRun, volume: string): number | undefined => {
-    const draft = saverOf(run).drafts[run.operation.volumes.indexOf(volume)];
-    return draft && listed.find(({ id }) => id.startsWith(draft.snapshotId))?.takenAtMs;
-  };
+  const draftOf = (name: string): Draft => mustExist(volumes.find((one) => one.name === name)?.draft, 'a snapshot');
+  const { writer } = mustExist(volumes[0], "the backup's volume");
+  await writer.commit(view.cluster()?.id ?? '', group.volumes.map(draftOf));
   const created = found === undefined ? [`Created the repository ${restic.repository.address}.`] : [];
   // A backup taken by hand after an accident must not displace that day's scheduled one.
   const isOnSchedule = (volume: string): boolean => {
@@ -174,19 +153,18 @@ async function backUp(
   const appliesRetention = BACKUP_STATE.read(lead.operation).isScheduled || !group.volumes.some(isOnSchedule);
   await group.save(
     (run) => {
-      const { volumes } = run.operation;
       const { volume: named } = BACKUP_STATE.read(run.operation);
-      const { drafts, notes } = saverOf(run);
-      const { snapshotId, sizeBytes } = mustExist(drafts[volumes.indexOf(named)], 'the named volume');
+      const notes = volumes.flatMap((one) => (one.run === run ? one.notes : []));
+      const { snapshotId, sizeBytes } = draftOf(named);
       const result = { snapshotId, sizeBytes, backupId: whole?.id ?? '', appliesRetention };
-      const others = stack ? [] : volumes.filter((volume) => volume !== named);
+      const others = stack ? [] : group.volumes.filter((volume) => volume !== named);
       return {
         phase: 'tidying',
         parameters: BACKUP_STATE.write({ ...result, isUntagged: true, isUntidy: true }),
         notes: [...created, ...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
       };
     },
-    (pin, run) => withOrigin(pin, sinceMs, takenAtMsOf(run, pin.id)),
+    (pin) => withOrigin(pin, sinceMs, draftOf(pin.id).takenAtMs),
   );
 }
 
@@ -207,89 +185,12 @@ function describeWhole({ lead, volumes, stack }: OperationGroup, revision: Stack
 }
 
 /** Notes which copy was saved, when, and in which repository. */
-function withOrigin(pin: VolumePin, sinceMs: number, takenAtMs: number | undefined): VolumePin {
+function withOrigin(pin: VolumePin, repositorySinceMs: number, takenAtMs: number): VolumePin {
   const copy = currentCopyOf(pin);
-  const { takenAtMs: _, ...backup } = pin.backup ?? {};
-  const known = { ...(copy && { generation: copy.generation }), ...(takenAtMs !== undefined && { takenAtMs }) };
-  return { ...pin, backup: { ...backup, repositorySinceMs: sinceMs, ...known } };
-}
-
-/**
- * A first pass uploads most of the data while the users still run. Dumps come before the shared pause, and live copies
- * after it, so that a database names no file that the backup lacks.
- */
-async function saveAll(
-  group: OperationGroup,
-  saverOf: (run: OperationRun) => VolumeSaver,
-  turns: RepositoryTurns,
-): Promise<void> {
-  const permits = new Permits(PARALLEL_PARTS_MAX);
-  const saveEach = (parts: readonly OperationRun[], work: (saver: VolumeSaver) => Promise<void>): Promise<unknown> =>
-    group.each((run) => permits.hold(run.signal, () => work(saverOf(run))), parts);
-  const step = async (phase: 'copying' | 'dumping', parts: readonly OperationRun[]): Promise<void> => {
-    if (parts.length === 0) return;
-    await group.save({ phase });
-    await saveEach(parts, (saver) => (phase === 'dumping' ? saver.saveDump() : saver.saveFiles()));
+  return {
+    ...pin,
+    backup: { ...pin.backup, repositorySinceMs, takenAtMs, ...(copy && { generation: copy.generation }) },
   };
-  const withMethod = (method: string): OperationRun[] => group.parts.filter((run) => saverOf(run).method === method);
-  const held = group.parts.filter((run) => isStopping(saverOf(run).method));
-  await step('copying', held);
-  await closeSite(group, held, turns);
-  await step('dumping', withMethod('dump'));
-  if (held.length > 0) {
-    await group.save({ phase: 'stopping' });
-    const stopped = await holdUsers(group, held, withMethod('stop'));
-    const paused = held.filter((run) => !stopped.includes(run));
-    await whilePaused(group, paused, () =>
-      saveEach(held, (saver) => saver.saveChanges(stopped.includes(saver.run) ? 'stop' : 'pause')),
-    );
-    await releaseUsers(group);
-  }
-  await step('copying', withMethod('live'));
-}
-
-/**
- * Closes the routes of a release that restores this backup on failure. Whatever the rest of the backup could have to
- * wait for is awaited first, while the site still serves.
- */
-async function closeSite(group: OperationGroup, held: readonly OperationRun[], turns: RepositoryTurns): Promise<void> {
-  const { lead, stack } = group;
-  const { context } = lead;
-  if (stack === undefined || !context.releases.mustClose(stack)) return;
-  await awaitStopTurn(group, (run) => (held.includes(run) ? 'pause' : undefined));
-  const restic = resticOf(lead, lead.operation.sourceNodeId);
-  const lock = { purpose: 'lock the repository', command: ['restic', 'cat', 'config'], isQuery: true };
-  await withLockWait(
-    { ...context, turns },
-    restic,
-    () => restic.run(lock),
-    (awaited) => lead.reportWait(awaited),
-  );
-  await context.releases.close(stack, lead.signal);
-}
-
-/**
- * Stops the users of the `stopping` parts, and gets the turn to pause those of the other `held` parts. Returns the
- * stopped parts: none if a stop is unsafe, in which case all are to be paused.
- */
-async function holdUsers(
-  group: OperationGroup,
-  held: readonly OperationRun[],
-  stopping: readonly OperationRun[],
-): Promise<readonly OperationRun[]> {
-  await group.each(async (run) => {
-    await checkStoppable(run, 'stop');
-    await secureImages(run, run.operation.sourceNodeId, run.operation.volumes);
-  }, stopping);
-  try {
-    await takeStopTurn(group, (run) => (stopping.includes(run) ? 'stop' : held.includes(run) ? 'pause' : undefined));
-  } catch (error) {
-    if (!(error instanceof UnsafeStop)) throw error;
-    await group.save({ notes: [`The volume's users were paused instead of stopped. ${error.message}`] });
-    return holdUsers(group, held, []);
-  }
-  await group.each((run) => awaitStopped(run, 'stop'), stopping);
-  return stopping;
 }
 
 /** Tags the new snapshots and applies retention. What cannot be done now is left to RepositoryUpkeep. */

@@ -26,7 +26,13 @@ import { kindOf } from '../local-volumes/operations/phases.ts';
 import { compactPins } from '../local-volumes/operations/pin-writes.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './policies/backup-sets.ts';
-import { type BackupPart, backupPartsOf, savedPinsOf, withBackup } from './policies/stack-volumes.ts';
+import {
+  type BackupPart,
+  backupPartsOf,
+  savedPinsOf,
+  withBackup,
+  withoutVerification,
+} from './policies/stack-volumes.ts';
 import { withStoredPolicy } from './policies/stored-policies.ts';
 import { withVerification } from './verdicts/verification-status.ts';
 import { isPolicySuspended, volumesWithPolicies } from './policies/volume-policies.ts';
@@ -34,6 +40,8 @@ import { isPolicySuspended, volumesWithPolicies } from './policies/volume-polici
 const ALL = ['schedules'];
 /** Limits how late a backup is after the clock has been set. */
 const SLEEP_MS_MAX = 60_000;
+/** How long a scheduled backup waits before it ends a verification. It is skipped if it cannot start within an hour. */
+const VERIFICATION_WAIT_MS_MAX = 30 * 60_000;
 
 interface Occasion {
   readonly view: StoreView;
@@ -165,14 +173,16 @@ function computeBackup(pass: Pass, pin: VolumePin, series: Series): Step {
     operation.stack !== undefined || (stack === undefined && set.every(({ id }) => operation.volumes.includes(id)));
   const isCovered = running !== undefined && kindOf(running) === 'backup' && covers(wholeOperation(view, running));
   if (step.kind === 'begin' || isCovered || !set.includes(pin)) return later(handled(pin));
-  if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
+  const hasWaited = computeScheduleStep(schedule, before, nowMs - VERIFICATION_WAIT_MS_MAX).kind !== 'wait';
+  const taken = hasWaited ? set.map(withoutVerification) : set;
+  if (taken.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
   const obstacle = set.map((one) => backupObstacleOf(view, one)).find(Boolean);
   if (step.kind === 'miss') return later(handled(failed(obstacle ?? step.error)));
   if (set.some(({ nodeId }) => view.get('node', nodeId)?.status.mayBeStalled === true)) return later();
   // It stays due, and starts if the obstacle goes in time.
-  const refusal = obstacle ?? firstBusyRefusal(set);
+  const refusal = obstacle ?? firstBusyRefusal(taken);
   if (refusal !== undefined) return later(failed(refusal));
-  const started = withBackup(parts, { isScheduled: true }, { id: newId(), nowMs, stack });
+  const started = withBackup(view, parts, { isScheduled: true }, { id: newId(), nowMs, stack });
   return later(...started.map((one) => (one.id === pin.id ? handled(one) : one)));
 }
 
@@ -200,8 +210,18 @@ function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPol
   return { pins: set.map((one) => ({ ...one, operation })), untilMs };
 }
 
-function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, { stack, method }: Series, error: string): VolumePin {
-  const [started = pin] = withBackup([{ pins: [pin], method }], { isScheduled: true }, { id: newId(), nowMs, stack });
+function withFailure(
+  { view, nowMs, newId }: Occasion,
+  pin: VolumePin,
+  { stack, method }: Series,
+  error: string,
+): VolumePin {
+  const [started = pin] = withBackup(
+    view,
+    [{ pins: [pin], method }],
+    { isScheduled: true },
+    { id: newId(), nowMs, stack },
+  );
   const ended = withEndedOperation(started, { state: 'failed', error, needsCleanup: false }, nowMs);
   return withBackupResult(ended, mustExist(ended.history?.items[0], 'the failed backup'));
 }

@@ -18,6 +18,7 @@ import { stagingNameOf } from '../local-volumes/operations/staging.ts';
 import { backupRunner } from './backup-runner.ts';
 import { RepositoryTurns } from './restic/repository-turns.ts';
 import { Restic } from './restic/restic.ts';
+import { volumeWatchers } from './saving/volume-watcher.ts';
 import { restoreRunner } from './restore-runner.ts';
 import { verificationRunner } from './verification-runner.ts';
 
@@ -40,6 +41,7 @@ function aWorld(count, featureLevel = 13) {
   vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
     return repository.run(this, call);
   });
+  vi.spyOn(volumeWatchers, 'start').mockImplementation((run) => repository.watch(run));
   world.put('cluster', aCluster({ backups: SETTINGS, featureLevel }));
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   store.seed(...['data', 'wal'].map((id) => ({ action: 'remove', kind: 'pin', id })));

@@ -1,5 +1,5 @@
-import { Permits } from '@skep/adapter-system';
-import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { mustExist } from '@skep/base';
+import type { VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import { isMigration } from '@skep/objects';
 import {
   completedRunsOf,
@@ -16,7 +16,7 @@ import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import { completeInstallation, mustFitInstallation } from '../local-volumes/operations/installation.ts';
-import type { OperationGroup, OperationRunner } from '../local-volumes/operations/operation-group.ts';
+import { allSettled, type OperationGroup, type OperationRunner } from '../local-volumes/operations/operation-group.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/operation-state.ts';
 import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
@@ -27,11 +27,8 @@ import { migrationWarnings } from './staging/migration-warnings.ts';
 import type { RepositoryTurns } from './restic/repository-turns.ts';
 import { restoredLabels } from './staging/restored-labels.ts';
 import { removeScratch } from './staging/scratch-service.ts';
-import { fillStaging, type StagedSnapshots } from './staging/staged-data.ts';
+import { fillStaging, listBackups, type StagedSnapshots } from './staging/staged-data.ts';
 import { hasStagingChanged } from './staging/staged-files.ts';
-
-/** The parts of a stack's restore that are staged at the same time. Each may run a copy of its service. */
-const PARALLEL_PARTS_MAX = 4;
 
 /** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
 export function restoreRunner(turns: RepositoryTurns): OperationRunner {
@@ -39,8 +36,7 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
     kind: 'restore',
     run: async (group) => {
       if (group.isIn('waiting', 'preparing', 'copying', 'loading')) {
-        const permits = new Permits(PARALLEL_PARTS_MAX);
-        await group.each((run) => permits.hold(run.signal, () => prepare(run, turns)));
+        await stageAll(group, turns);
         await group.save({ phase: 'stopping' });
       }
       if (group.isIn('stopping')) await stop(group);
@@ -77,18 +73,33 @@ async function noteMissingRuns(run: OperationRun): Promise<void> {
   if (notes.length > 0) await run.save({ notes });
 }
 
-async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
-  const { view, operation } = run;
-  const { copies, volume: named, labels: planned, staged: complete } = RESTORE_STATE.read(operation);
-  await checkStoppable(run, 'stop');
-  await identifyCopies(run);
-  if (copies.length > 0) {
-    await createStaging(run);
-    return mustHaveCopies(run);
+async function stageAll(group: OperationGroup, turns: RepositoryTurns): Promise<void> {
+  const { lead, parts } = group;
+  await group.each((run) => checkStoppable(run, 'stop'));
+  if (RESTORE_STATE.read(lead.operation).copies.length > 0) {
+    await identifyCopies(...parts);
+    await group.each((run) => createStaging(run).then(() => mustHaveCopies(run)));
+    return;
   }
-  // Another part was interrupted.
-  if (complete.length > 0) return;
-  const snapshots = await fillAndCheck(run, turns);
+  // A part that is staged stays so if another was interrupted.
+  const left = parts.filter(({ operation }) => RESTORE_STATE.read(operation).staged.length === 0);
+  const stage = async (): Promise<void> => {
+    const byNode = Map.groupBy(left, ({ operation }) => operation.targetNodeId);
+    const listings = [...byNode.values()].map(async (own) => {
+      const backups = await listBackups(mustExist(own[0], "a node's part"));
+      return own.map((run) => ({ run, backups }));
+    });
+    const [listed] = await allSettled([allSettled(listings), identifyCopies(...parts)]);
+    await group.eachInTurn(listed.flat(), ({ run, backups }) => prepare(run, backups));
+  };
+  const loadsDump = left.some(({ operation }) => RESTORE_STATE.read(operation).serviceId !== '');
+  await turns.share(lead.signal, () => group.inTurn({ lane: 'urgent', shares: loadsDump ? 2 : 1 }, stage));
+}
+
+async function prepare(run: OperationRun, backups: readonly VolumeSnapshot[]): Promise<void> {
+  const { view, operation } = run;
+  const { volume: named, labels: planned } = RESTORE_STATE.read(operation);
+  const snapshots = await fillAndCheck(run, backups);
   const staged = operation.volumes.map((name): StagedVolume => {
     const snapshot = snapshots.get(name);
     if (snapshot === undefined) {
@@ -115,11 +126,11 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
  * Stages the data, and checks it with a copy of the service. If the copy changed the files, they are staged again: it
  * has no network and lacks other volumes, so its changes must not go live.
  */
-async function fillAndCheck(run: OperationRun, turns: RepositoryTurns): Promise<StagedSnapshots> {
-  const snapshots = await fillStaging(run, turns);
+async function fillAndCheck(run: OperationRun, backups: readonly VolumeSnapshot[]): Promise<StagedSnapshots> {
+  const snapshots = await fillStaging(run, backups);
   const filledAtMs = await run.node(run.operation.targetNodeId).wallTimeMs();
   const hasTriedFiles = (await checkBeforeSwap(run)) && RESTORE_STATE.read(run.operation).serviceId === '';
-  return hasTriedFiles && (await hasStagingChanged(run, filledAtMs)) ? fillStaging(run, turns) : snapshots;
+  return hasTriedFiles && (await hasStagingChanged(run, filledAtMs)) ? fillStaging(run, backups) : snapshots;
 }
 
 async function stop(group: OperationGroup): Promise<void> {

@@ -22,11 +22,12 @@ import { planVerification } from '../../api/operator/backups/verification-plan.t
 import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import { writePins } from '../local-volumes/operations/operation-records.ts';
-import { isCancellable } from '../local-volumes/operations/phases.ts';
+import { isCancellable, kindOf } from '../local-volumes/operations/phases.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { RepositoryTurns } from './restic/repository-turns.ts';
 import { Restic, ResticFailure } from './restic/restic.ts';
+import { volumeWatchers } from './saving/volume-watcher.ts';
 import { restoreRunner } from './restore-runner.ts';
 import { verificationRunner } from './verification-runner.ts';
 
@@ -57,6 +58,7 @@ function aWorld(spec = {}) {
   vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
     return repository.run(this, call);
   });
+  vi.spyOn(volumeWatchers, 'start').mockImplementation((run) => repository.watch(run));
   world.put('cluster', aCluster({ backups: SETTINGS }));
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   world.addService('db', VOLUMES, spec);
@@ -217,6 +219,7 @@ describe('a backup', () => {
     async (method, problem) => {
       const world = aWorld();
       world.repository.stalls = () => world.operation.phase === 'final-copy';
+      world.repository.canCopy = () => world.operation.phase !== 'final-copy';
       await world.backUp('data', method).settle(90_000);
       expect(world.problems()).toEqual([expect.stringContaining(problem)]);
       await world.finish();
@@ -259,17 +262,54 @@ describe('a backup', () => {
     await world.stop();
   });
 
-  it('is not blocked by stuck backups of other volumes', async () => {
-    const world = aWorld();
-    const stuck = ['a', 'b', 'c', 'd', 'e'];
+  it('waits for its turn on a busy node, where a restore and a verification do not', async () => {
+    const world = await aBackedUpWorld();
+    const node = world.store.view.get('node', world.source.nodeId);
+    world.put('node', {
+      ...node,
+      description: { ...node.description, resources: { memoryBytes: 1e9, nanoCpus: 1e9 } },
+    });
+    const stuck = ['a', 'b'];
     world.repository.stalls = ({ volumes }) => stuck.includes(volumes?.[0].name);
     for (const name of stuck) {
       world.addVolume(name);
       world.backUp(name, 'live');
     }
+    for (const start of [world.restore, world.verify]) {
+      await start().settle(60_000);
+      expect(world.operation.state).toBe('succeeded');
+    }
     await world.backUp().settle(60_000);
+    expect(world.operation).toMatchObject({ state: 'running', phase: 'waiting' });
+    await world.settle(31 * 60_000);
     expect(world.operation.state).toBe('succeeded');
     await world.stop();
+  });
+
+  it('ends a hung verification, which leaves nothing behind and rejects nothing', async () => {
+    const world = await aBackedUpWorld();
+    world.repository.stalls = ({ purpose }) => purpose === 'restore the snapshot';
+    await world.verify().settle(10_000);
+    await world.backUp('wal', 'live').finish();
+    expectServing(world, 2);
+    expect(world.operation).toMatchObject({ verifies: true, state: 'cancelled' });
+    expect(world.backups('wal').map(({ verified }) => verified)).toEqual([undefined, undefined]);
+  });
+
+  it('on a schedule waits half an hour for a verification, and then ends it', async () => {
+    const world = await aBackedUpWorld(policy({ schedule: { cron: '* * * * *', timeZone: '' } }));
+    const kindAfter = (waitMs) => {
+      world.clock.jump(waitMs);
+      const { changes } = backupSchedules(() => 'due').compute(world.store.view, '', world.clock.wallTimeMs());
+      for (const { actions } of changes) world.store.seed(...actions);
+      return kindOf(world.operation);
+    };
+    kindAfter(0);
+    world.repository.stalls = ({ purpose }) => purpose === 'restore the snapshot';
+    await world.verify().settle(10_000);
+    expect([kindAfter(29 * 60_000), kindAfter(2 * 60_000)]).toEqual(['verification', 'backup']);
+    await world.finish();
+    expect(world.operation.state).toBe('succeeded');
   });
 
   it('stops one service of a stack at a time', async () => {

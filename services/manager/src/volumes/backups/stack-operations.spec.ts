@@ -16,24 +16,64 @@ import { backupSchedules } from './backup-schedules.ts';
 afterEach(() => vi.restoreAllMocks());
 
 describe("a stack's backup", () => {
-  it('reads the changes of both nodes in one pause', async () => {
+  const isPaused = ({ containers }) => containers.some((one) => one.isPaused);
+
+  it.each([
+    ['small', []],
+    ['large', ['data', 'wal']],
+    ['of both sizes', ['data']],
+  ])('has volumes that are %s as they were at one moment, whenever they are written', async (_, large) => {
+    for (const writesOn of [false, true]) {
+      for (let first = 1, steps = 1; first <= steps; first += 1) {
+        const world = aWorld();
+        world.repository.isLarge = (name) => large.includes(name);
+        let [count, frozen] = [1, undefined];
+        steps = 0;
+        world.onStep = () => {
+          if (isPaused(world.source) && isPaused(world.target)) frozen = count;
+          const isDue = (steps += 1) === first || (writesOn && steps > first);
+          if (!isDue || isPaused(world.source) || isPaused(world.target)) return;
+          count += 1;
+          world.source.volumes.set('data', `data ${count}`);
+          world.target.volumes.set('wal', `wal ${count}`);
+        };
+        await world.backUp().settle();
+        await world.stop();
+        const dataOf = ({ id }) => world.repository.snapshots.find((one) => one.id === id).data;
+        expect(world.backups()).toMatchObject([{ id: world.operation.parameters.backup, revision: 1 }]);
+        expect(world.backups()[0].parts.map(dataOf)).toEqual([`data ${frozen}`, `wal ${frozen}`]);
+      }
+    }
+  });
+
+  it('starts no restic in the pause, and reads an unchanged volume once', async () => {
     const world = aWorld();
     await world.backUp().finish();
-    expect(world.saves.slice(2).sort()).toEqual([
-      ['data', true, true],
-      ['wal', true, true],
+    expect(world.saves).toEqual([
+      ['data', false, false],
+      ['a copy', false, false],
     ]);
-    expect(world.backups()).toMatchObject([{ id: world.operation.parameters.backup, revision: 1 }]);
+  });
+
+  it('has restic ready before the pause for a large volume that is being written', async () => {
+    const world = aWorld({ wal: { excluded: true } });
+    let count = 0;
+    world.onStep = () => isPaused(world.source) || world.source.volumes.set('data', `data ${(count += 1)}`);
+    await world.backUp().finish();
+    expect(world.saves).toEqual(Array(2).fill(['data', false, false]));
+  });
+
+  it('lets restic read a small volume that its node cannot copy', async () => {
+    const world = aWorld({ data: { excluded: true } });
+    world.repository.canCopy = () => !isPaused(world.target);
+    await world.backUp().finish();
+    expect([world.saves, world.backups().length]).toEqual([[['wal', false, true]], 1]);
   });
 
   it('copies a live volume after the pause', async () => {
     const world = aWorld({ data: { method: 'live' } });
     await world.backUp().finish();
-    expect(world.saves).toEqual([
-      ['wal', false, false],
-      ['wal', false, true],
-      ['data', false, false],
-    ]);
+    expect(world.saves.map(([name]) => name)).toEqual(['a copy', 'data']);
   });
 
   it('leaves out an excluded volume', async () => {
@@ -82,7 +122,7 @@ describe("a stack's backup", () => {
     // A leader that has crashed sends nothing more.
     const crashed = vi.spyOn(world.source, 'find');
     world.onStep = () => {
-      if (world.saves.length < 3 || !world.target.isUp) return;
+      if (!isPaused(world.source) || !world.target.isUp) return;
       world.target.isUp = false;
       crashed.mockRejectedValue(new Interruption('the leader is gone'));
       world.leading.abort();

@@ -20,7 +20,7 @@ import {
   stopScratchService,
   UnhealthyCopy,
 } from './staging/scratch-service.ts';
-import { fillStaging } from './staging/staged-data.ts';
+import { fillStaging, listBackups } from './staging/staged-data.ts';
 import { withVerdict, withVerificationResult } from './verdicts/verification-status.ts';
 import { orphanedPolicyOf, policyOf } from './policies/volume-policies.ts';
 
@@ -46,10 +46,11 @@ interface Trial {
 export function verificationRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'verification',
-    run: async ({ lead: run }) => {
+    run: async (group) => {
+      const { lead: run } = group;
       const trial = planTrial(run.view, run.operation);
       try {
-        await verify(run, turns, trial);
+        await group.inTurn({ lane: 'verification', shares: trial.service ? 2 : 1 }, () => verify(run, turns, trial));
       } catch (error) {
         const isAboutData =
           error instanceof OperationFailure && !(error instanceof ResticFailure || error instanceof SetupFailure);
@@ -68,7 +69,7 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
 async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): Promise<void> {
   const { view, operation } = run;
   const { volume, isOfStack } = VERIFICATION_STATE.read(operation);
-  const snapshots = await fillStaging(run, turns);
+  const snapshots = await turns.share(run.signal, async () => fillStaging(run, await listBackups(run)));
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
   if (named.fileCount === 0 && !isOfStack) {
     throw new SetupFailure(

@@ -8,7 +8,7 @@ import {
   OPERATION_LABEL,
   TASK_ID_LABEL,
 } from '@skep/objects';
-import { removeHelper } from '@skep/helper-containers';
+import { Interruption, removeHelper } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
@@ -133,6 +133,15 @@ export class VolumeNode {
     return toUsers(
       all.filter(({ Mounts }) => Mounts?.some((one) => one.Type === 'bind' && one.RW && isMeant(one.Source))),
     );
+  }
+
+  /** Where the node has what a container has at `target`. */
+  async sourceOfMount(id: string, target: string): Promise<string> {
+    const request = { path: `/containers/${id}/json` };
+    const found = await this.ask<{ Mounts: readonly { Source: string; Destination: string }[] }>(request);
+    const mount = found?.Mounts.find(({ Destination }) => Destination === target);
+    if (mount === undefined) throw new Interruption(`a helper container on node ${this.name} was removed`);
+    return mount.Source;
   }
 
   /** Whether the engine removes the container when it stops. */

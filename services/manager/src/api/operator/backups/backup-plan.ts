@@ -6,7 +6,7 @@ import type { Change, StoreView } from '@skep/store';
 import { backupObstacleOf } from '../../../volumes/backups/backup-schedules.ts';
 import { backupSetOf, methodOfSet } from '../../../volumes/backups/policies/backup-sets.ts';
 import { commandsOf } from '../../../volumes/backups/recipes/policy-commands.ts';
-import { type BackupPart, withBackup } from '../../../volumes/backups/policies/stack-volumes.ts';
+import { type BackupPart, withBackup, withoutVerification } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { policyOf } from '../../../volumes/backups/policies/volume-policies.ts';
 import { firstBusyRefusal, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { RestoredRelease } from '../../../volumes/local-volumes/operations/operation-state.ts';
@@ -41,7 +41,7 @@ export function planBackup(
   const set = backupSetOf(view, pin, method);
   const parts = [{ pins: set, method: request.method ?? methodOfSet(view, set, method) }];
   checkBackup(view, principal, parts);
-  const pins = withBackup(parts, { allowsEmpty: request.allowEmpty }, { id, nowMs });
+  const pins = withBackup(view, parts, { allowsEmpty: request.allowEmpty }, { id, nowMs });
   const operation = mustExist(pins[0]?.operation, 'the backup');
   const isRisky = method === 'live' && policy?.method !== 'live';
   const warnings = isRisky ? ['A live copy of a database may not be usable. For one, use stop, pause or dump.'] : [];
@@ -65,7 +65,7 @@ export function checkBackup(view: StoreView, principal: Principal, parts: readon
           'Add "database" or "dump" to its x-backup, or choose another method.',
       );
     }
-    const refusal = backupObstacleOf(view, pin) ?? firstBusyRefusal(pins);
+    const refusal = backupObstacleOf(view, pin) ?? firstBusyRefusal(pins.map(withoutVerification));
     if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   }
 }

@@ -19,6 +19,7 @@ import {
   undeclaredHostPathOf,
   volumesOfStack,
   withBackup,
+  withoutVerification,
 } from '../../../volumes/backups/policies/stack-volumes.ts';
 import { joinParts, partsOf, writePins } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -40,7 +41,7 @@ export function planStackBackup(
   const release = deployToken === '' ? undefined : draftOfDeploy(new StackDraft(view, stack, nowMs), deployToken);
   const beforeRelease = release?.running.revision ?? 0;
   if (beforeRelease !== 0) {
-    const busy = saved.find(({ operation }) => operation !== undefined)?.operation;
+    const busy = saved.map(withoutVerification).find(({ operation }) => operation !== undefined)?.operation;
     if (busy) return { kind: 'unchanged', result: { busyWith: joinParts(partsOf(view, busy)), warnings: [] } };
     if (saved.length === 0) return { kind: 'unchanged', result: { warnings } };
   }
@@ -57,7 +58,7 @@ export function planStackBackup(
     isClosed && part.method === 'pause' ? { ...part, method: 'stop' as const } : part,
   );
   checkBackup(view, principal, parts);
-  const pins = withBackup(parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
+  const pins = withBackup(view, parts, { allowsEmpty: allowEmpty, beforeRelease }, { id, nowMs, stack });
   const operation = joinParts(pins.flatMap((pin) => pin.operation ?? []));
   release?.update({ partId: id, awaited: '' });
   const change = joinChanges([writePins(pins), release?.toChange() ?? []].flat());

@@ -4,7 +4,13 @@ import type { BackupMethod, StackBackupPolicy, VolumePin } from '@skep/contracts
 import { hostPathOf, stackOfSpec } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { partOf, startOperation } from '../../local-volumes/operations/operation-records.ts';
+import {
+  partOf,
+  pinsOf,
+  startOperation,
+  wholeOperation,
+  withEndedOperation,
+} from '../../local-volumes/operations/operation-records.ts';
 import { BACKUP_STATE, type BackupRequest } from '../../local-volumes/operations/operation-state.ts';
 import { backupSetOf, methodOfSet } from './backup-sets.ts';
 import { policyOf, volumeNamesOf, volumesWithPolicies } from './volume-policies.ts';
@@ -68,16 +74,47 @@ export function backupPartsOf(view: StoreView, pins: readonly VolumePin[]): read
   return parts;
 }
 
-/** The parts' pins with the operation that backs them up. With `stack`, it is that stack's backup. */
+/**
+ * The parts' pins with the operation that backs them up. With `stack`, it is that stack's backup. The other
+ * pins of a verification that gives way to it follow.
+ */
 export function withBackup(
+  view: StoreView,
   parts: readonly BackupPart[],
   request: BackupRequest,
   { id, nowMs, stack }: { readonly id: string; readonly nowMs: number; readonly stack?: string | undefined },
 ): readonly VolumePin[] {
-  return parts.flatMap(({ pins, method }, index) => {
+  const freed = endVerifications(
+    view,
+    parts.flatMap(({ pins }) => pins),
+    nowMs,
+  );
+  const started = parts.flatMap(({ pins, method }, index) => {
     const parameters = BACKUP_STATE.write({ ...request, volume: pins[0]?.id ?? '', method });
     const identity = stack === undefined ? { id } : partOf({ id, name: stack }, index);
     const { operation } = startOperation(pins, { ...identity, kind: 'backup', nowMs, parameters });
-    return pins.map((pin) => ({ ...pin, operation }));
+    return pins.map((pin) => ({ ...(freed.get(pin.id) ?? pin), operation }));
   });
+  return [...started, ...[...freed.values()].filter(({ id }) => !started.some((one) => one.id === id))];
+}
+
+/** The pin as a backup sees it. A verification can be repeated and changes nothing, so it gives way to a backup. */
+export function withoutVerification(pin: VolumePin): VolumePin {
+  const { operation, ...free } = pin;
+  return operation?.verifies === true ? free : pin;
+}
+
+/** By name, all pins of the verifications that have one of these, each with its verification cancelled. */
+function endVerifications(view: StoreView, pins: readonly VolumePin[], nowMs: number): ReadonlyMap<string, VolumePin> {
+  const running = pins.flatMap(({ operation }) =>
+    operation?.verifies === true ? wholeOperation(view, operation) : [],
+  );
+  const ended = running.flatMap((found) => {
+    const operation = { ...found, cancelRequested: true, notes: ['It gave way to a backup. Verify again after that.'] };
+    return pinsOf(view, found).map((stored) => {
+      const pin = pins.find(({ id }) => id === stored.id) ?? stored;
+      return withEndedOperation({ ...pin, operation }, { state: 'cancelled', error: '', needsCleanup: true }, nowMs);
+    });
+  });
+  return new Map(ended.map((pin) => [pin.id, pin]));
 }

@@ -7,9 +7,8 @@ it.each([
   [{ hostname: 'up', isExclusive: true }, true],
   [{ hostname: 'down' }, true],
   [{ hostname: 'down', isExclusive: true }, false],
-  [{ hostname: 'up', pid: 4711 }, false],
   [{ hostname: 'laptop' }, false],
   [{ hostname: 'laptop', refreshedAtMs: -31 * 60_000 }, true],
 ])('takes the lock %j for abandoned: %s', (lock, expected) => {
-  expect(isAbandoned({ pid: 1, isExclusive: false, refreshedAtMs: 0, ...lock }, HOSTS, 0)).toBe(expected);
+  expect(isAbandoned({ isExclusive: false, refreshedAtMs: 0, ...lock }, HOSTS, 0)).toBe(expected);
 });

@@ -1,7 +1,7 @@
 import type { VolumeDataContext } from '../../local-volumes/volume-data-context.ts';
 import { VolumeNode } from '../../local-volumes/volume-node.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
-import { type Restic, ResticFailure } from './restic.ts';
+import { lockHolderOf, type Restic, ResticFailure } from './restic.ts';
 import { parseLocks, type RepositoryLock } from './restic-output.ts';
 
 /** The operation ID of the helpers that tidy or prune the repository, which belong to no real operation. */
@@ -21,7 +21,7 @@ export interface LockContext extends VolumeDataContext {
   readonly turns: RepositoryTurns;
 }
 
-/** The host names of the cluster's nodes, and of those on which no helper can be holding an exclusive lock. */
+/** The host names of the nodes' helpers, and of those among which none can be holding an exclusive lock. */
 interface OwnHosts {
   readonly all: readonly string[];
   readonly cleared: readonly string[];
@@ -29,12 +29,12 @@ interface OwnHosts {
 
 /**
  * Whether no process holds a lock any more. The leader runs no command that conflicts with its others, so such a lock
- * of its helpers is left from a crash. A helper is process 1, under its node's host name. `restic unlock` cannot decide
- * this: in a container it takes process 1 for alive, and every process of the node for dead.
+ * of its helpers is left from a crash. `restic unlock` cannot decide this: it looks for the lock's process in
+ * its own container.
  */
 export function isAbandoned(lock: RepositoryLock, hosts: OwnHosts, nowMs: number): boolean {
   if (nowMs - lock.refreshedAtMs > STALE_AFTER_MS) return true;
-  return lock.pid === 1 && (lock.isExclusive ? hosts.cleared : hosts.all).includes(lock.hostname);
+  return (lock.isExclusive ? hosts.cleared : hosts.all).includes(lock.hostname);
 }
 
 /** Does work that takes a shared lock. While another program has the exclusive one, it waits, and says so. */
@@ -92,11 +92,9 @@ async function clearOwnHosts({ pool, store }: VolumeDataContext, { options }: Re
       await options.confirm?.();
       await node.removeHelper(id);
     }
-    return (await engine.json<{ Name: string }>({ path: '/info', signal })).Name;
+    return lockHolderOf(engine.nodeId);
   }, options.signal);
-  const cleared = answers.map(({ value }) => value);
-  const known = store.view.list('node').flatMap(({ description }) => description?.hostname ?? []);
-  return { cleared, all: [...cleared, ...known] };
+  return { cleared: answers.map(({ value }) => value), all: store.view.list('node').map(({ id }) => lockHolderOf(id)) };
 }
 
 /** Removes the locks if all are abandoned. True if none is in the way any more. */

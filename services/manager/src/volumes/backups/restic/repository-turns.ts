@@ -8,6 +8,11 @@ export class RepositoryTurns {
   private sharerCount = 0;
   private isTaken = false;
 
+  /** Whether a backup or restore uses the repository, or waits for it. */
+  get isWanted(): boolean {
+    return this.sharerCount > 0;
+  }
+
   /** For backups and restores, which can overlap. */
   async share<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     this.sharerCount += 1;
@@ -21,7 +26,7 @@ export class RepositoryTurns {
 
   /** For tagging, forgetting and pruning. Resolves with undefined at once if the repository is in use. */
   async tryAlone<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T | undefined> {
-    if (this.sharerCount > 0 || this.isTaken) return undefined;
+    if (this.isWanted || this.isTaken) return undefined;
     this.isTaken = true;
     try {
       return await this.gate.hold(signal, work);

@@ -51,6 +51,8 @@ export function repositoryOf(
       RESTIC_PASSWORD: password,
       RESTIC_REPOSITORY: directory === undefined ? withRestLogin(address, variables) : DIRECTORY_TARGET,
       RESTIC_PROGRESS_FPS: '2',
+      // restic reads a snapshot's time in the local zone.
+      TZ: 'UTC',
     },
     binds:
       directory === undefined

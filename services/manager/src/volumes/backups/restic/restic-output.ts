@@ -14,7 +14,6 @@ export interface RepositoryLock {
   readonly refreshedAtMs: number;
   readonly isExclusive: boolean;
   readonly hostname: string;
-  readonly pid: number;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -40,11 +39,17 @@ export function parseSummary(line: string): BackupSummary | undefined {
   return { snapshotId, sizeBytes, fileCount };
 }
 
-/** A status line of a backup or a restore, as the bytes that are done and their total. */
+/** The path that a line of `restic backup -vv` reports as read. That of a directory ends with a slash. */
+export function parseReadItem(line: string): string | undefined {
+  const { message_type: type, item } = fieldsOf(parseJson(line));
+  return type === 'verbose_status' ? textOf(item) : undefined;
+}
+
+/** A status line of a backup, as the bytes that are done and their total. */
 export function parseProgress(line: string): readonly [number, number] | undefined {
   const fields = fieldsOf(parseJson(line));
   if (fields['message_type'] !== 'status') return undefined;
-  return [countOf(fields['bytes_done'] ?? fields['bytes_restored']), countOf(fields['total_bytes'])];
+  return [countOf(fields['bytes_done']), countOf(fields['total_bytes'])];
 }
 
 /** Whether a line of a backup's error output is about a file that could not be read, and whether that has vanished. */
@@ -58,12 +63,11 @@ export function parseUnreadFile(line: string): { readonly hasVanished: boolean }
 /** The output of `restic cat lock`, for any number of locks. */
 export function parseLocks(text: string): readonly RepositoryLock[] {
   return [...text.matchAll(/\{[^{}]*\}/g)].map(([json]) => {
-    const { time, exclusive, hostname, pid } = fieldsOf(parseJson(json));
+    const { time, exclusive, hostname } = fieldsOf(parseJson(json));
     return {
       refreshedAtMs: Date.parse(textOf(time)),
       isExclusive: exclusive === true,
       hostname: textOf(hostname),
-      pid: countOf(pid),
     };
   });
 }

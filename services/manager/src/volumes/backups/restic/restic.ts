@@ -7,9 +7,13 @@ import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 import type { Repository } from './repository.ts';
 import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots, parseUnreadFile } from './restic-output.ts';
+import { CACHE_PATH, GATE_WARNING, WRAPPER_SCRIPT } from './restic-scripts.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /** restic itself retries an unreachable repository for up to a quarter of an hour. */
-const QUERY_DEADLINE_MS = 120_000;
+const QUERY_SILENCE_MS_MAX = 2 * 60_000;
+/** Newer versions repeat a request that has hung for five minutes, and older ones wait for ever. */
+const SILENCE_MS_MAX = 10 * 60_000;
 /** Failed requests after which a query gives up. */
 const QUERY_RETRIES_MAX = 3;
 /**
@@ -24,12 +28,6 @@ const ERROR_LINES_MAX = 6;
 const INCOMPLETE = 3;
 /** In the engine's data directory, which is on the disk that has room for volumes. */
 const CACHE_DIRECTORY = 'skep-restic-cache';
-const CACHE_PATH = '/cache';
-/** On a disk that is nearly full, the cache stays in memory. */
-const WITH_CACHE = `
-room=$(($(stat -f -c '%a * %S' ${CACHE_PATH} || echo 0)))
-[ $room -lt ${256 * 1024 ** 2} ] || export RESTIC_CACHE_DIR=${CACHE_PATH}
-exec "$@"`;
 
 /** restic ran, and failed. */
 export class ResticFailure extends OperationFailure {
@@ -52,26 +50,39 @@ export class ResticFailure extends OperationFailure {
 
 class OutdatedListing extends Error {}
 
-export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities' | 'isUrgent'> {
+export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'binds' | 'capabilities' | 'isUrgent'> {
   /** Completes the sentence "restic could not …". */
   readonly purpose: string;
   readonly command: readonly string[];
-  /** It transfers little, so it gets a short deadline, and is urgent. */
+  /** Tells it from an operation's other calls that run at the same time. */
+  readonly number?: number;
+  /** It transfers little, so it may be silent only briefly, and is urgent. */
   readonly isQuery?: boolean;
+  readonly silenceMsMax?: number;
   /** Failed requests after which it gives up. Default: as many as restic allows, or few for a query. */
   readonly retriesMax?: number;
   /** Which files a backup may lack. */
   readonly tolerates?: 'vanished-files' | 'unread-files';
+  /** Called if it lacks any. */
+  readonly onIncomplete?: () => void;
   /** Writes restic's input. If it rejects, restic is killed before it sees the end. */
   readonly feed?: (stdin: Writable, signal: AbortSignal) => Promise<void>;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+  readonly onWritten?: (bytes: number) => void;
+  /** Sees each other line of its output at once. */
+  readonly onLine?: (line: string) => void;
+}
+
+/** The host name of a node's restic, which it writes into its locks. */
+export function lockHolderOf(nodeId: string): string {
+  return `skep-${nodeId}`;
 }
 
 /** The restic of one node, run in helper containers. */
 export class Restic {
   readonly engine: NodeEngine;
   readonly repository: Repository;
-  readonly options: Pick<HelperOptions, 'signal' | 'confirm' | 'awaitNode'>;
+  readonly options: Pick<HelperOptions, 'signal' | 'confirm' | 'awaitNode'> & { readonly onActivity?: () => void };
   private readonly operationId: string;
   private dataRoot: string | undefined;
 
@@ -102,7 +113,7 @@ export class Restic {
     const onErrorLine = (line: string): boolean => {
       const file = call.tolerates && parseUnreadFile(line);
       if (file !== undefined) unread[file.hasVanished ? 'vanished' : 'others'] += 1;
-      if (file?.hasVanished === true) return true;
+      if (file?.hasVanished === true || line.includes(GATE_WARNING)) return true;
       if (!line.includes('retrying after')) return false;
       if (mayRestart && LISTED_FILE.test(line)) abandoned.abort(new OutdatedListing());
       recent[0] = line.replace(/ returned error, retrying after [^:]*/, '');
@@ -110,8 +121,6 @@ export class Restic {
       if (retriesLeft === 0) giveUp('');
       return true;
     };
-    const silence = `no answer within ${QUERY_DEADLINE_MS / 1000} s`;
-    const timer = call.isQuery === true ? setTimeout(giveUp, QUERY_DEADLINE_MS, silence) : undefined;
     const signal = AbortSignal.any([this.options.signal, abandoned.signal]);
     try {
       const helper = await this.start(call, { signal, onErrorLine });
@@ -123,36 +132,61 @@ export class Restic {
       const { exitCode, stderr } = await helper.exited;
       const isTolerated = call.tolerates === 'unread-files' || (unread.vanished > 0 && unread.others === 0);
       if (exitCode !== 0 && !(exitCode === INCOMPLETE && isTolerated)) throw this.failure(call, stderr);
+      if (exitCode === INCOMPLETE) call.onIncomplete?.();
       await fed;
       signal.throwIfAborted();
       return lines;
     } finally {
-      clearTimeout(timer);
       abandoned.abort();
     }
   }
 
-  async start(
-    { command, volumes = [], capabilities = [], isQuery = false, isUrgent = isQuery }: ResticCall,
-    options: Partial<HelperOptions>,
-  ): Promise<Helper> {
+  /** The helper's `exited` rejects with ResticFailure if restic falls silent. */
+  async start(call: ResticCall, options: Partial<HelperOptions>): Promise<Helper> {
+    const { isQuery, silenceMsMax: limitMs = isQuery === true ? QUERY_SILENCE_MS_MAX : SILENCE_MS_MAX } = call;
+    const spec = await this.specOf(call);
+    const silent = new AbortController();
+    const watch = new SilenceWatch({
+      limitMs,
+      onSilence: () => silent.abort(this.failure(call, `no answer within ${limitMs / 60_000} minutes`)),
+      onActivity: this.options.onActivity,
+      onWritten: call.onWritten,
+    });
+    try {
+      const helper = await startHelper(this.engine, spec, {
+        ...this.options,
+        ...options,
+        signal: AbortSignal.any([options.signal ?? this.options.signal, silent.signal]),
+        onErrorLine: (line) => watch.take(line) || options.onErrorLine?.(line) === true,
+      });
+      watch.output = helper.stdout;
+      void Promise.allSettled([helper.exited]).then(() => watch.end());
+      return helper;
+    } catch (error) {
+      watch.end();
+      throw error;
+    }
+  }
+
+  private async specOf(call: ResticCall): Promise<HelperSpec> {
+    const { command, number, volumes = [], capabilities = [], isQuery = false, isUrgent = isQuery } = call;
     const { environment, binds, isDirectory } = this.repository;
-    const signal = AbortSignal.any([this.options.signal, timeoutSignal(QUERY_DEADLINE_MS)]);
+    const signal = AbortSignal.any([this.options.signal, timeoutSignal(QUERY_SILENCE_MS_MAX)]);
     this.dataRoot ??= (await this.engine.json<{ DockerRootDir: string }>({ path: '/info', signal })).DockerRootDir;
     const cache = { source: `${this.dataRoot}/${CACHE_DIRECTORY}`, target: CACHE_PATH, isCreated: true };
-    const spec: HelperSpec = {
+    return {
       operationId: this.operationId,
-      role: 'restic',
-      command: ['sh', '-c', WITH_CACHE, 'sh', ...command],
+      role: number === undefined ? 'restic' : `restic-${number}`,
+      command: ['sh', '-c', WRAPPER_SCRIPT, 'sh', ...command],
       programs: ['restic'],
       environment,
       volumes,
-      binds: [...binds, cache],
+      binds: [...binds, ...(call.binds ?? []), cache],
       capabilities: [...new Set([...capabilities, ...(isDirectory ? ['DAC_OVERRIDE'] : [])])],
       hostNetwork: true,
+      hostname: lockHolderOf(this.engine.nodeId),
       isUrgent,
     };
-    return startHelper(this.engine, spec, { ...this.options, ...options });
   }
 
   failure({ purpose }: Pick<ResticCall, 'purpose'>, stderr: string): OperationFailure {
@@ -201,8 +235,10 @@ async function readLines({ stdout }: Helper, call: ResticCall, overflow: () => v
   });
   for await (const line of reader) {
     const progress = line.startsWith('{') ? parseProgress(line) : undefined;
-    if (progress === undefined) lines.push(line);
-    else {
+    if (progress === undefined) {
+      lines.push(line);
+      call.onLine?.(line);
+    } else {
       sizeBytes -= Buffer.byteLength(line);
       call.onProgress?.(...progress);
     }

@@ -10,53 +10,53 @@ import {
 } from '@skep/objects';
 import { ALL_XATTRS, READ_CAPABILITIES } from '@skep/helper-containers';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
+import { VolumeNode } from '../../local-volumes/volume-node.ts';
 import { writeChunk } from '../commands/trailed-command.ts';
 import { type LockContext, withLockWait } from './repository-locks.ts';
 import { type Restic, type ResticCall, ResticFailure } from './restic.ts';
-import { type BackupSummary, parseSummary } from './restic-output.ts';
+import { type BackupSummary, parseReadItem, parseSummary } from './restic-output.ts';
+import { DATA_PATH, GATED_SCRIPT, READY_LINE } from './restic-scripts.ts';
 
-/** Where a volume's files are in its snapshots, on whichever node they were taken. */
-export const DATA_PATH = '/data';
 /** The name of a dump's file in its snapshot. */
 export const DUMP_FILE = 'dump';
 const HOST = 'skep';
 /** The volume's users wait for the final pass, so it does not sit out an outage of the storage. */
 const FINAL_RETRIES_MAX = 10;
-const MARK_LINE = 'skep-mark ';
-const WRITABLE_PATH = '/writable';
-
-/**
- * A mark is a time after which every write changes the file's ctime. The flush ensures that for memory-mapped files,
- * and the margin for file systems that keep whole seconds.
- */
-const FIRST_PASS = `echo "${MARK_LINE}$(($(date +%s) - 2))"; sync -f ${DATA_PATH}; exec "$@"`;
-/**
- * Arguments: the mark, then restic's command. A file that was written while the first pass read it can look unchanged.
- * Setting its access time changes its ctime, so that restic reads it again. If that fails, restic reads everything.
- */
-const FINAL_PASS = `
-mark=$1
-shift
-find ${WRITABLE_PATH} -type f -newerct "@$mark" -exec touch -a -c {} + 2>/dev/null || set -- "$@" --force
-exec "$@"`;
+/** A dump may wait for a lock in its database. */
+const STREAM_SILENCE_MS_MAX = 30 * 60_000;
 
 /** A snapshot that does not count yet. */
 export interface Draft extends BackupSummary {
   /** Finds it again, because tagging a snapshot changes its ID. */
   readonly runId: string;
-  /** The time taken before a first pass. See FIRST_PASS. */
-  readonly mark: number;
+  readonly takenAtMs: number;
+  /** False if it lacks files that could not be read. */
+  readonly isComplete: boolean;
 }
 
-export interface SaveOptions {
+export interface SaveOptions extends Pick<ResticCall, 'number' | 'onProgress'> {
   readonly tags: readonly string[];
-  readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
+  /** On the node's clock. Default: now. */
+  readonly takenAtMs?: number;
 }
 
-/** How a volume is read. A final pass reads only what has changed since its first. */
-export type VolumePass =
-  | { readonly kind: 'first' | 'live'; readonly parent: string | undefined }
-  | { readonly kind: 'final'; readonly first: Draft; readonly isPaused: boolean };
+/** Lets restic do all else before a pause, and after it. */
+export interface Gate {
+  /** restic reads the files when this resolves, and is killed if it rejects. */
+  readonly opened: Promise<void>;
+  /** restic needs nothing more from the repository before it reads. */
+  readonly onReady: () => void;
+  /** The files may change again. */
+  readonly onRead: () => void;
+}
+
+/** How a volume is read. Files that are as in the `parent` snapshot are not read again. */
+export type VolumePass = { readonly parent: string | undefined } & (
+  | { readonly kind: 'first' | 'live' }
+  | { readonly kind: 'final'; readonly gate: Gate }
+  /** From a directory of the node that has the volume's files as they were. */
+  | { readonly kind: 'copy'; readonly path: string }
+);
 
 /** Writes snapshots. It takes only restic's shared lock, so any number can be in use at a time. */
 export class SnapshotWriter {
@@ -64,6 +64,7 @@ export class SnapshotWriter {
   private readonly restic: Restic;
   private readonly orderTag: string;
   private readonly onWait: (awaited: string | undefined) => void;
+  private clockOffsetMs: Promise<number> | undefined;
 
   /** Its snapshots count as newer than `earlier`, which are those in the repository. */
   constructor(
@@ -78,28 +79,50 @@ export class SnapshotWriter {
     this.onWait = onWait;
   }
 
+  /** What the node's clock showed when the leader's monotonic clock showed `atMs`. */
+  async nodeTimeMs(atMs = this.context.clock.monotonicMs()): Promise<number> {
+    const { clock } = this.context;
+    this.clockOffsetMs ??= new VolumeNode(this.restic.engine, this.restic.options.signal)
+      .wallTimeMs()
+      .then((timeMs) => (timeMs || clock.wallTimeMs()) - clock.monotonicMs());
+    return Math.round(atMs + (await this.clockOffsetMs));
+  }
+
   async saveVolume(name: string, pass: VolumePass, options: SaveOptions): Promise<Draft> {
-    const data = { name, target: DATA_PATH, readOnly: true };
-    const call = { purpose: 'back up the volume', volumes: [data], capabilities: [...READ_CAPABILITIES, ALL_XATTRS] };
-    if (pass.kind !== 'final') {
-      const source = [...(pass.parent === undefined ? ['--force'] : ['--parent', pass.parent]), DATA_PATH];
-      const command = pass.kind === 'first' ? ['sh', '-c', FIRST_PASS, 'sh'] : [];
-      const tolerates = pass.kind === 'first' ? 'unread-files' : 'vanished-files';
-      return this.waitingForLocks(() => this.save(source, options, { ...call, command, tolerates }));
-    }
-    // The next backup trusts this snapshot, so a frozen process's later writes to mapped pages must be noticed too.
-    const script = `${pass.isPaused ? `sync -f ${DATA_PATH}` : ''}${FINAL_PASS}`;
-    return this.save(['--parent', pass.first.snapshotId, DATA_PATH], options, {
+    const source = [...(pass.parent === undefined ? ['--force'] : ['--parent', pass.parent]), DATA_PATH];
+    const call: ResticCall = {
+      purpose: 'back up the volume',
+      command: [],
+      capabilities: [...READ_CAPABILITIES, ALL_XATTRS],
+      ...(pass.kind === 'copy'
+        ? { binds: [{ source: pass.path, target: DATA_PATH }] }
+        : { volumes: [{ name, target: DATA_PATH, readOnly: true }] }),
+      ...(pass.kind === 'first' && { tolerates: 'unread-files' }),
+      ...(pass.kind === 'live' && { tolerates: 'vanished-files' }),
+    };
+    if (pass.kind === 'final') return this.saveAtGate(source, options, call, pass.gate);
+    return this.waitingForLocks(() => this.save(source, options, call));
+  }
+
+  private async saveAtGate(source: string[], options: SaveOptions, call: ResticCall, gate: Gate): Promise<Draft> {
+    let hasWaited = false;
+    const draft = await this.save(source, options, {
       ...call,
-      command: ['sh', '-c', script, 'sh', String(pass.first.mark)],
-      volumes: [data, { name, target: WRITABLE_PATH, readOnly: false }],
-      capabilities: [...call.capabilities, 'DAC_OVERRIDE', 'FOWNER'],
+      command: ['sh', '-c', GATED_SCRIPT, 'sh', this.context.random.objectId()],
+      feed: (stdin) => gate.opened.then(() => void stdin.write('\n')),
+      onLine: (line) => {
+        hasWaited ||= line === READY_LINE;
+        if (line === READY_LINE) gate.onReady();
+        else if (hasWaited && parseReadItem(line) === `${DATA_PATH}/`) gate.onRead();
+      },
       retriesMax: FINAL_RETRIES_MAX,
       isUrgent: true,
     }).catch((error: unknown) => {
       // The users must not wait for another program.
       throw error instanceof ResticFailure && error.isLocked ? new Interruption('the repository was locked') : error;
     });
+    if (hasWaited) return draft;
+    throw this.restic.failure(call, 'it read the files before their users were paused');
   }
 
   /** Saves a stream as one file. It is produced again if the repository was locked. */
@@ -118,7 +141,7 @@ export class SnapshotWriter {
       }
       own.isComplete = true;
     };
-    const call = { purpose: 'save the backup', command: [], feed };
+    const call = { purpose: 'save the backup', command: [], feed, silenceMsMax: STREAM_SILENCE_MS_MAX };
     const draft = await this.waitingForLocks(() => this.save(['--stdin', '--stdin-filename', file], options, call));
     if (sent.isComplete && draft.sizeBytes === sent.bytes) return draft;
     throw new Interruption(`restic's input ended early, after ${draft.sizeBytes} bytes`);
@@ -140,15 +163,18 @@ export class SnapshotWriter {
   }
 
   /** `call.command` goes before restic's. */
-  private async save(source: readonly string[], { tags, onProgress }: SaveOptions, call: ResticCall): Promise<Draft> {
+  private async save(source: readonly string[], given: SaveOptions, call: ResticCall): Promise<Draft> {
+    const { tags, takenAtMs = await this.nodeTimeMs(), ...options } = given;
     const runId = this.context.random.objectId();
     const tagFlags = [...tags, this.orderTag, snapshotTag('run', runId)].flatMap((tag) => ['--tag', tag]);
-    const command = [...call.command, 'restic', 'backup', '--json', '--host', HOST, ...tagFlags, ...source];
-    const lines = await this.restic.run({ ...call, command, ...(onProgress && { onProgress }) });
+    const time = new Date(takenAtMs).toISOString().replace('T', ' ').replace('Z', '');
+    const flags = ['--json', '--host', HOST, '--time', time, ...tagFlags];
+    const command = [...call.command, 'restic', 'backup', ...flags, ...source];
+    let isComplete = true;
+    const lines = await this.restic.run({ ...call, ...options, command, onIncomplete: () => (isComplete = false) });
     const summary = lines.map(parseSummary).find((one) => one !== undefined);
     if (summary === undefined) throw this.restic.failure(call, 'it reported no snapshot');
-    const mark = Number(lines.find((line) => line.startsWith(MARK_LINE))?.slice(MARK_LINE.length)) || 0;
-    return { ...summary, runId, mark };
+    return { ...summary, runId, takenAtMs, isComplete };
   }
 
   private waitingForLocks<T>(work: () => Promise<T>): Promise<T> {

@@ -41,12 +41,12 @@ export interface Tidying {
 export async function tidyRepository(context: LockContext, restic: Restic, due: readonly string[]): Promise<Tidying> {
   const { store, turns } = context;
   const clusterId = store.view.cluster()?.id ?? '';
-  const change = (purpose: string, command: readonly string[]): Promise<boolean> =>
-    unlessLocked(context, restic, () => restic.run({ purpose, command, isQuery: true }));
+  // A backup or restore that begins meanwhile waits for one command at most.
+  const change = async (purpose: string, command: readonly string[]): Promise<boolean> =>
+    !turns.isWanted && unlessLocked(context, restic, () => restic.run({ purpose, command, isQuery: true }));
   const tidied = await turns.tryAlone(restic.options.signal, async (): Promise<Tidying> => {
     let snapshots = await restic.snapshots();
     const untagged = findUntagged(snapshots, clusterId).slice(0, CHANGES_AT_ONCE_MAX.tagged);
-    // Not in one shell: the lock that a crash leaves is recognised as ours only if restic was process 1.
     for (const { id, tags } of untagged) {
       const command = ['restic', 'tag', '--quiet', '--add', tags.join(','), id];
       if (!(await change('mark snapshots as good', command))) return { isComplete: false, snapshots };

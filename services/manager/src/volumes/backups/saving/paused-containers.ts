@@ -2,7 +2,7 @@ import { deepEqual } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
-import type { OperationGroup } from '../../local-volumes/operations/operation-group.ts';
+import { allSettled, type OperationGroup } from '../../local-volumes/operations/operation-group.ts';
 import type { OperationRun } from '../../local-volumes/operations/operation-run.ts';
 import { BACKUP_STATE } from '../../local-volumes/operations/operation-state.ts';
 
@@ -24,9 +24,7 @@ export async function whilePaused<T>(
   // Recorded first, so that the next leader can unpause them.
   await group.save((run) => ({ phase: 'final-copy', parameters: BACKUP_STATE.write({ pausedIds: idsOf(run) }) }));
   try {
-    await group.each(async (run) => {
-      for (const id of idsOf(run)) await post(engineOf(run), id, 'pause');
-    }, parts);
+    await group.each((run) => allSettled(idsOf(run).map((id) => post(engineOf(run), id, 'pause'))), parts);
     const result = await work();
     await group.each(async (run) => {
       const expected = found.get(run)?.map(({ id }) => ({ id, paused: true }));

@@ -12,10 +12,10 @@ import { STAGING_STATE } from '../../local-volumes/operations/operation-state.ts
 import { createStaging, stagingNameOf } from '../../local-volumes/operations/staging.ts';
 import { loadDump } from '../dumps/dump-loading.ts';
 import { commandsOf } from '../recipes/policy-commands.ts';
-import type { RepositoryTurns } from '../restic/repository-turns.ts';
 import { resticOf } from '../restic/operation-restic.ts';
 import { type Restic, ResticFailure } from '../restic/restic.ts';
-import { DATA_PATH, DUMP_FILE } from '../restic/snapshot-writer.ts';
+import { DATA_PATH } from '../restic/restic-scripts.ts';
+import { DUMP_FILE } from '../restic/snapshot-writer.ts';
 import { restoredViewOf } from './restored-view.ts';
 import {
   finishScratchTask,
@@ -32,37 +32,46 @@ const RELEASE_POLL_MS = 250;
 /** How long each attempt to load a dump waits for a server that does not say when it is ready. */
 const LOAD_DELAYS_MS = [0, 10_000, SERVER_START_MS_MAX];
 const TARGET = '/restore';
-/** restic 0.15 added --sparse, and 0.18 --exclude-xattr. Each engine labels its own volumes. */
+/**
+ * restic 0.15 added --sparse, and 0.18 --exclude-xattr. Each engine labels its own volumes.
+ * The first argument is the volume's path. It is flushed now, or the swap would do that while the services are stopped.
+ */
 const RESTORE_SCRIPT = `
+path=$1
+shift
 help=$(restic restore --help)
 case $help in *--sparse*) set -- --sparse "$@" ;; esac
 case $help in *--exclude-xattr*) set -- --exclude-xattr security.selinux "$@" ;; esac
-exec restic restore "$@"`;
+restic restore "$@" && sync -f "$path"`;
 
 /** By volume, the snapshot that its staging volume was filled from. The volumes of a dump share one. */
 export type StagedSnapshots = ReadonlyMap<string, VolumeSnapshot>;
 
+/** The backups that the target node finds. Hold a share of the repository until they are staged, or one may expire. */
+export async function listBackups(run: OperationRun): Promise<readonly VolumeSnapshot[]> {
+  await run.save({ phase: 'preparing' });
+  return toVolumeSnapshots(await resticOf(run, run.operation.targetNodeId).snapshots());
+}
+
 /** Starts from empty staging volumes, because an earlier attempt may have left a part of the data. */
-export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Promise<StagedSnapshots> {
+export async function fillStaging(run: OperationRun, backups: readonly VolumeSnapshot[]): Promise<StagedSnapshots> {
   const { operation } = run;
   const restic = resticOf(run, operation.targetNodeId);
-  await run.save({ phase: 'preparing' });
   await emptyStaging(run);
-  return turns.share(run.signal, async () => {
-    const staged = await findSnapshots(run, restic);
-    const { volume } = STAGING_STATE.read(operation);
-    const named = mustExist(staged.get(volume), "the named volume's snapshot");
-    const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : '') ?? '');
-    await run.save({ parameters: STAGING_STATE.write({ snapshotId: named.id, snapshotIds: ids }) });
-    const sizes = [...new Set(staged.values())].map(({ sizeBytes, allocatedBytes = sizeBytes }) =>
-      Math.min(sizeBytes, allocatedBytes),
-    );
-    const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
-    const loader = named.method === 'dump' ? loaderOf(run, volume) : undefined;
-    if (loader === undefined) await withFreeSpace(run, neededBytes, () => restoreFiles(run, restic, staged));
-    else await loadInto(run, restic, named, loader);
-    return staged;
-  });
+  const staged = findSnapshots(run, backups);
+  const { volume } = STAGING_STATE.read(operation);
+  const named = mustExist(staged.get(volume), "the named volume's snapshot");
+  const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : '') ?? '');
+  await run.save({ phase: 'preparing', parameters: STAGING_STATE.write({ snapshotId: named.id, snapshotIds: ids }) });
+  const neededBytes = [...new Set(staged.values())].reduce((sum, one) => sum + diskBytesOf(one), 0);
+  const loader = named.method === 'dump' ? loaderOf(run, volume) : undefined;
+  if (loader === undefined) await withFreeSpace(run, neededBytes, () => restoreFiles(run, restic, staged));
+  else await loadInto(run, restic, named, loader);
+  return staged;
+}
+
+function diskBytesOf({ sizeBytes, allocatedBytes = sizeBytes }: VolumeSnapshot): number {
+  return Math.min(sizeBytes, allocatedBytes);
 }
 
 async function emptyStaging(run: OperationRun): Promise<void> {
@@ -84,10 +93,9 @@ async function removeStaging(run: OperationRun, name: string): Promise<void> {
   throw new Interruption(`a container on node ${node.name} still has the volume ${name}`);
 }
 
-async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {
+function findSnapshots(run: OperationRun, all: readonly VolumeSnapshot[]): StagedSnapshots {
   const { view, operation } = run;
   const { volume, snapshotId, sourceIds } = STAGING_STATE.read(operation);
-  const all = toVolumeSnapshots(await restic.snapshots());
   const pin = view.get('pin', volume);
   const query = { volume, clusterId: view.cluster()?.id ?? '', identity: currentCopyOf(pin)?.identity };
   const named =
@@ -122,21 +130,24 @@ function loaderOf(run: OperationRun, volume: string): ServicePolicy | undefined 
 async function restoreFiles(run: OperationRun, restic: Restic, staged: StagedSnapshots): Promise<void> {
   const { operation } = run;
   const isVerification = operation.verifies === true;
-  for (const [name, { id, method }] of staged) {
-    const isDump = method === 'dump';
-    const notes = isDump && !isVerification ? [`The dump is the file "${DUMP_FILE}" in the volume.`] : [];
-    await run.save({ phase: 'copying', notes });
-    const flags = ['--json', '--no-lock', '--verify', ...(isVerification ? ['--no-cache'] : [])];
+  const hasDump = [...staged.values()].some(({ method }) => method === 'dump');
+  const notes = hasDump && !isVerification ? [`The dump is the file "${DUMP_FILE}" in the volume.`] : [];
+  await run.save({ phase: 'copying', notes });
+  const report = run.reportParts(new Map([...staged].map(([name, snapshot]) => [name, diskBytesOf(snapshot)])));
+  // restic checks each piece that it downloads. A verification also reads the files again, and trusts no cache.
+  const flags = ['--quiet', '--no-lock', ...(isVerification ? ['--verify', '--no-cache'] : [])];
+  await mustExist(run.turn, "the operation's turn").each([...staged], async ([name, snapshot]) => {
+    const target = snapshot.method === 'dump' ? TARGET : `${TARGET}${DATA_PATH}`;
     await restic.run({
       purpose: 'restore the snapshot',
-      command: ['sh', '-c', RESTORE_SCRIPT, 'sh', ...flags, '--target', TARGET, id],
-      volumes: [
-        { name: stagingNameOf(operation, name), target: isDump ? TARGET : `${TARGET}${DATA_PATH}`, readOnly: false },
-      ],
+      command: ['sh', '-c', RESTORE_SCRIPT, 'sh', target, ...flags, '--target', TARGET, snapshot.id],
+      number: operation.volumes.indexOf(name),
+      volumes: [{ name: stagingNameOf(operation, name), target, readOnly: false }],
       capabilities: [...WRITE_CAPABILITIES, ALL_XATTRS],
-      onProgress: run.report.bind(run),
+      onWritten: (bytes) => report(name, bytes),
     });
-  }
+    report(name, diskBytesOf(snapshot));
+  });
 }
 
 async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot, loader: ServicePolicy): Promise<void> {

@@ -31,7 +31,9 @@ export class MoveRunner implements OperationRunner {
 
   async run(group: OperationGroup): Promise<void> {
     const { lead: run } = group;
-    if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) await this.prepare(run);
+    if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) {
+      await group.inTurn({ lane: 'move', shares: 1 }, () => this.prepare(run));
+    }
     if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(group);
     await completeInstallation(group, stagedOf);
     await run.save({ notes: oldCopyNotes(run) });

@@ -1,4 +1,3 @@
-import { Permits } from '@skep/adapter-system';
 import { messageOf, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import type { ChangeEvent } from '@skep/store';
@@ -24,11 +23,6 @@ import { proposePins } from './pin-writes.ts';
 import { maybeBeginReversal, withAbandonedSwap } from './reversal.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
-/** Operations of one kind that run at the same time. The others stay in their first phase. */
-const PARALLEL_OPERATIONS_MAX = 4;
-/** An operation that has been idle for this long no longer counts, so that stuck ones hold up no other. */
-const IDLE_TURN_MS_MAX = 30_000;
-const IDLE_POLL_MS = 1_000;
 const CLEANUP_RETRY_MS = 5_000;
 const UNRECORDED_CLEANUPS_MAX = 120;
 const UNSTORED_ERROR = 'Its error is too long to be stored. See "volume-operation-ended" in the log of the leader.';
@@ -40,7 +34,6 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
   readonly name: string;
   private readonly runner: OperationRunner;
   private readonly createRun: RunFactory;
-  private readonly turns = new Permits(PARALLEL_OPERATIONS_MAX);
 
   constructor(context: VolumeDataContext, runner: OperationRunner, createRun?: RunFactory) {
     super(context);
@@ -49,7 +42,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     this.createRun = createRun ?? ((operation, signal) => new OperationRun(context, operation, signal));
   }
 
-  /** Operations that had a turn under the last leader get one first, because their users may be stopped. */
+  /** Operations that had a turn under the last leader get one first, because they have done part of their work. */
   protected override initialKeys(): Iterable<string> {
     const isQueued = (operation: VolumeOperation): number => Number(isInPhase(operation, 'waiting'));
     return this.listWork()
@@ -74,10 +67,11 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     return this.dependencies.store.view.list('pin').flatMap((pin) => this.workOf(pin) ?? []);
   }
 
-  /** Cleaning up waits for later operations, because it may start containers. */
+  /** Cleaning up waits for later operations, because it may start containers. That of a verification starts none. */
   private workOf({ operation, history }: VolumePin): VolumeOperation | undefined {
     const { kind } = this.runner;
-    if (operation !== undefined) return kindOf(operation) === kind ? operation : undefined;
+    if (operation !== undefined && kindOf(operation) === kind) return operation;
+    if (operation !== undefined && kind !== 'verification') return undefined;
     return history?.items.find((one) => kindOf(one) === kind && one.needsCleanup);
   }
 
@@ -120,7 +114,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     const { lead, parts } = group;
     const watching = parts.map((run) => watchOperation(group, run).then((reason) => reason && group.fail(reason)));
     try {
-      await this.attemptInTurn(group);
+      await attemptOperation(group, this.runner);
       const cleaned = await group.each((run) => removeLeftovers(run, this.runner));
       return { state: 'succeeded', error: '', needsCleanup: cleaned.includes(false) };
     } catch (thrown) {
@@ -135,18 +129,6 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       group.fail(new OperationFailure('The operation has ended.'));
       await Promise.all(watching);
     }
-  }
-
-  private async attemptInTurn(group: OperationGroup): Promise<void> {
-    const { lead } = group;
-    const { attempt } = await this.turns.hold(lead.signal, async () => {
-      lead.reportActivity();
-      const started = attemptOperation(group, this.runner);
-      const idle = lead.waitUntil(() => group.idleMs >= IDLE_TURN_MS_MAX, Number.POSITIVE_INFINITY, IDLE_POLL_MS);
-      await Promise.race([started, idle]).catch(() => undefined);
-      return { attempt: started };
-    });
-    await attempt;
   }
 
   private async cleanUp(operation: VolumeOperation, leading: AbortSignal): Promise<void> {

@@ -1,6 +1,8 @@
-import { mustExist } from '@skep/base';
+import { compareText, mustExist } from '@skep/base';
 import type { StackOperation, VolumeOperation, VolumePin } from '@skep/contracts';
+import { hostnameIn } from '@skep/objects';
 import { isInterruption } from '../operation-errors.ts';
+import { type Claim, NodeBudget } from './node-budget.ts';
 import { Cancellation, type OperationRun, type OperationUpdate } from './operation-run.ts';
 import { isInPhase, type OperationKind, type Phase, rulesOf } from './phases.ts';
 import { mustFit, proposePins } from './pin-writes.ts';
@@ -73,15 +75,49 @@ export class OperationGroup {
     const attempts = parts.map((part) =>
       work(part).catch((error: unknown) => {
         errors.push(error);
-        // The others need not finish a copy that will be thrown away.
-        if (parts.length > 1 && rulesOf(part.operation).stage === 'open' && !this.isPassing(error))
-          this.fail(error as Error);
+        if (parts.length > 1) this.failEarly(part, error);
         throw error;
       }),
     );
     await Promise.allSettled(attempts);
     if (errors.length > 0) throw errors[0];
     return Promise.all(attempts);
+  }
+
+  /** Does the work when the nodes that read or receive the data have room for it. See NodeBudget. */
+  async inTurn<T>(claim: Claim, work: () => Promise<T>): Promise<T> {
+    const { lead } = this;
+    const { budgets } = lead.context;
+    const byNode = Map.groupBy(this.parts, ({ operation }) => operation.targetNodeId || operation.sourceNodeId);
+    const hold = async ([nodeId, ...others]: readonly string[]): Promise<T> => {
+      lead.reportWait(nodeId === undefined ? undefined : `its turn on node ${hostnameIn(lead.view, nodeId)}`);
+      if (nodeId === undefined) return work();
+      const budget = budgets.get(nodeId) ?? new NodeBudget(() => lead.view.get('node', nodeId)?.description?.resources);
+      budgets.set(nodeId, budget);
+      return budget.hold(claim, lead.signal, (turn) => {
+        for (const part of byNode.get(nodeId) ?? []) part.turn = turn;
+        return hold(others);
+      });
+    };
+    // In one order for all operations, so that two never wait for each other.
+    return hold([...byNode.keys()].sort(compareText)).finally(() => {
+      for (const part of this.parts) part.turn = undefined;
+    });
+  }
+
+  /** Like `each`, for items of the parts and within `inTurn`: each node works on as many as it has room for. */
+  async eachInTurn<T extends { readonly run: OperationRun }>(
+    items: readonly T[],
+    work: (item: T) => Promise<void>,
+    isUrgent?: boolean,
+  ): Promise<void> {
+    const attempt = (item: T): Promise<void> =>
+      work(item).catch((error: unknown) => {
+        if (items.length > 1) this.failEarly(item.run, error);
+        throw error;
+      });
+    const byTurn = Map.groupBy(items, ({ run }) => mustExist(run.turn, "the operation's turn"));
+    await allSettled([...byTurn].map(([turn, own]) => turn.each(own, attempt, isUrgent)));
   }
 
   /** Like OperationRun.save, for all parts in one transaction. It interrupts no users unless it could also end. */
@@ -99,8 +135,21 @@ export class OperationGroup {
   pinsWith(update: PartUpdate, change?: PinChange): readonly VolumePin[] {
     return this.parts.flatMap((part) => part.pinsWith(updateFor(part, update), change && ((pin) => change(pin, part))));
   }
+
+  /** The other work need not finish a copy that will be thrown away. */
+  private failEarly({ operation }: OperationRun, error: unknown): void {
+    if (rulesOf(operation).stage === 'open' && !this.isPassing(error)) this.fail(error as Error);
+  }
 }
 
 function updateFor(part: OperationRun, update: PartUpdate): OperationUpdate {
   return typeof update === 'function' ? update(part) : update;
+}
+
+/** As `Promise.all`, but nothing is still running when it rejects. */
+export async function allSettled<const T extends readonly unknown[]>(
+  promises: T,
+): Promise<{ -readonly [At in keyof T]: Awaited<T[At]> }> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
 }

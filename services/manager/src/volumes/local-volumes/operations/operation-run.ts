@@ -7,6 +7,7 @@ import { servicesMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
+import type { Turn } from './node-budget.ts';
 import { operationsOf, pinsOf } from './operation-records.ts';
 import { holdsUsersSinceMs, nodesNeededBy, type Phase, rulesOf } from './phases.ts';
 import { proposePins } from './pin-writes.ts';
@@ -41,6 +42,8 @@ export class OperationRun {
   readonly signal: AbortSignal;
   /** What `quote` has marked. The parts of an operation share it, because they end with one error. */
   outputs = new Set<string>();
+  /** Set while the operation has its turn on this part's node. */
+  turn: Turn | undefined;
   private readonly initial: VolumeOperation;
   private readonly failed = new AbortController();
   private activeAtMs: number;
@@ -156,6 +159,18 @@ export class OperationRun {
     progress.report(this.initial.id, { doneBytes, totalBytes });
   }
 
+  /** Reports the sum of several pieces of work, with these expected sizes. Returns the function that each reports to. */
+  reportParts<Key>(sizes: ReadonlyMap<Key, number>): (key: Key, doneBytes: number, totalBytes?: number) => void {
+    const [done, totals] = [new Map<Key, number>(), new Map(sizes)];
+    const sumOf = (all: ReadonlyMap<Key, number>): number => [...all.values()].reduce((sum, bytes) => sum + bytes, 0);
+    this.report(0, sumOf(totals));
+    return (key, doneBytes, totalBytes = sizes.get(key) ?? 0) => {
+      done.set(key, Math.min(doneBytes, totalBytes));
+      totals.set(key, totalBytes);
+      this.report(sumOf(done), sumOf(totals));
+    };
+  }
+
   reportActivity(): void {
     this.activeAtMs = this.context.clock.monotonicMs();
   }
@@ -191,11 +206,6 @@ export class OperationRun {
     const pins = this.pins;
     const operation = this.withQuotes(this.updated(update, this.context.clock.wallTimeMs()));
     return pins.map((pin) => ({ ...change(pin), operation }));
-  }
-
-  /** Changes the pins that have the operation in progress, in one transaction. */
-  async updatePins(change: (pin: VolumePin) => VolumePin): Promise<void> {
-    await proposePins(this.context, this.signal, () => this.pins.map(change));
   }
 
   /** Polls until the condition holds. False if it still does not after `limitMs`. */

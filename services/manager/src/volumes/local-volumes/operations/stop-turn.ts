@@ -44,16 +44,27 @@ interface Obstacle {
 
 type HowOf = (part: OperationRun) => Interrupt | undefined;
 
-/** Waits until the users may be interrupted, and then stores that with the replicas concerned. */
-export function takeStopTurn(group: OperationGroup, howOf: HowOf = () => 'stop'): Promise<void> {
-  return awaitStopTurn(group, howOf, () => group.save((part) => toStop(part, howOf(part))));
+/**
+ * Waits until the users may be interrupted, and then stores that with the replicas concerned. `prepare` runs once, when
+ * nothing is in the way any more, for what must not be held through a long wait.
+ */
+export function takeStopTurn(
+  group: OperationGroup,
+  howOf: HowOf = () => 'stop',
+  prepare?: () => Promise<void>,
+): Promise<void> {
+  return awaitStopTurn(group, howOf, { prepare, take: () => group.save((part) => toStop(part, howOf(part))) });
 }
 
 /**
  * A restore is urgent, and waits only for work that would be cut. A pause ends no task, and so does not wait for
  * replicas that are down. The users of a part for which `howOf` gives nothing keep running.
  */
-export async function awaitStopTurn(group: OperationGroup, howOf: HowOf, take?: () => Promise<void>): Promise<void> {
+export async function awaitStopTurn(
+  group: OperationGroup,
+  howOf: HowOf,
+  { prepare, take }: Partial<Record<'prepare' | 'take', (() => Promise<void>) | undefined>> = {},
+): Promise<void> {
   const { lead: run } = group;
   const { store, clock } = run.context;
   const decisions = DECISIONS.get(store) ?? new Permits(1);
@@ -66,14 +77,18 @@ export async function awaitStopTurn(group: OperationGroup, howOf: HowOf, take?: 
     if (failure !== undefined) throw failure;
     return true;
   };
-  const attempt = async (): Promise<boolean> => {
+  const isFree = (): boolean => {
     const obstacle = group.parts.flatMap((part) => findObstacles(part, howOf(part))).find((one) => !isOver(one));
     run.reportWait(obstacle?.awaited);
-    if (obstacle !== undefined) return false;
+    return obstacle === undefined;
+  };
+  const attempt = async (): Promise<boolean> => {
+    if (!isFree()) return false;
     await take?.();
     return true;
   };
   try {
+    if (prepare !== undefined) await run.waitUntil(isFree, Number.POSITIVE_INFINITY, POLL_MS).then(prepare);
     await run.waitUntil(() => decisions.hold(run.signal, attempt), Number.POSITIVE_INFINITY, POLL_MS);
   } finally {
     run.reportWait(undefined);
