@@ -149,7 +149,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     // With so many files, restic reads the volume itself during the pause, and takes a while for the large one.
     await inside(
       'shop_web',
-      'cd /data; seq 5000 | xargs touch; truncate -s 700M large; (while [ -e large ]; do touch -c large; sleep 0.1; done) >/dev/null 2>&1 &',
+      'trap "" HUP; cd /data; seq 5000 | xargs touch; truncate -s 700M large; (while [ -e large ]; do touch -c large; sleep 0.1; done) >/dev/null 2>&1 &',
     );
     await must('volume', 'backup', '--detach', 'shop_files');
     await until('the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).not.toBe(''));
@@ -171,7 +171,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await inside('shop_web', fill);
     // The writer never leaves the two files more than one line apart.
     const write = 'n=0; while [ ! -e /tmp/end ]; do n=$((n + 1)); echo $n >>/data/0first; echo $n >>/data/last; done';
-    await inside('shop_web', `rm -f /tmp/end /data/0first /data/last; (${write}) >/dev/null 2>&1 &`);
+    await inside('shop_web', `trap '' HUP; rm -f /tmp/end /data/0first /data/last; (${write}) >/dev/null 2>&1 &`);
     const id = (await must('volume', 'backup', 'shop_files')).trim();
     await inside('shop_web', 'touch /tmp/end');
     const lastLineOf = async (name) => Number((await restic(`restic dump ${id} /data/${name} | tail -n 1`)).stdout);
