@@ -1,5 +1,5 @@
 // For lists that the live feed does not carry.
-import type { Config, Secret, Volume } from '@skep/contracts';
+import type { Config, ListStackBackupsResponse, ListVolumeBackupsResponse, Secret, Volume } from '@skep/contracts';
 import { useEffect, useState } from 'preact/hooks';
 import { call } from './socket.ts';
 
@@ -25,7 +25,20 @@ export async function listClusterVolumes(): Promise<readonly Volume[]> {
   return (await readPages((page) => call('listVolumes', page))).flatMap(({ volumes }) => volumes);
 }
 
-async function readPages<Page extends { readonly nextPageToken: string }>(
+export async function listStackBackups(stack: string): Promise<ListStackBackupsResponse> {
+  const pages = await readPages(({ pageSize, pageToken }) => call('listStackBackups', { stack, pageSize, pageToken }));
+  return { backups: pages.flatMap(({ backups }) => backups), failures: pages.flatMap(({ failures }) => failures) };
+}
+
+export async function listVolumeBackups(name: string): Promise<ListVolumeBackupsResponse> {
+  const pages = await readPages(({ pageSize, pageToken }) => call('listVolumeBackups', { name, pageSize, pageToken }));
+  return {
+    snapshots: pages.flatMap(({ snapshots }) => snapshots),
+    failures: pages.flatMap(({ failures }) => failures),
+  };
+}
+
+async function readPages<Page extends { readonly nextPageToken?: string }>(
   read: (page: { pageSize: number; pageToken: string; stale: true }) => Promise<Page>,
 ): Promise<readonly Page[]> {
   const pages: Page[] = [];
@@ -33,7 +46,7 @@ async function readPages<Page extends { readonly nextPageToken: string }>(
   do {
     const page = await read({ pageSize: 0, pageToken, stale: true });
     pages.push(page);
-    pageToken = page.nextPageToken;
+    pageToken = page.nextPageToken ?? '';
   } while (pageToken !== '');
   return pages;
 }

@@ -350,13 +350,19 @@ export interface BackUpVolumeResponse {
 export interface ListVolumeBackupsRequest {
   /** Empty for all volumes. */
   readonly name: string;
+  /** 1 to 1000; 0 means 1000. Without it the answer is the whole list, and fails if that exceeds 2 MiB. */
+  readonly pageSize?: number;
+  /** From the previous response. Empty for the first page. OUT_OF_RANGE after a minute, or a change of leader. */
+  readonly pageToken?: string;
 }
 
 export interface ListVolumeBackupsResponse {
   /** Oldest first. Only those of the caller's stacks. */
   readonly snapshots: readonly VolumeSnapshot[];
-  /** The named volume's backups that have failed since its last success, newest first. */
+  /** The named volume's backups that have failed since its last success, newest first. On the first page only. */
   readonly failures: readonly VolumeOperation[];
+  /** Unset on the last page. All pages are from one reading of the repository. */
+  readonly nextPageToken?: string;
 }
 
 export interface RestoreVolumeRequest {

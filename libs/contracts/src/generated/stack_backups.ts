@@ -61,13 +61,19 @@ export interface BackUpStackResponse {
 export interface ListStackBackupsRequest {
   /** Empty for all of the caller's stacks. */
   readonly stack: string;
+  /** 1 to 1000; 0 means 1000. Without it the answer is the whole list, and fails if that exceeds 2 MiB. */
+  readonly pageSize?: number;
+  /** From the previous response. Empty for the first page. OUT_OF_RANGE after a minute, or a change of leader. */
+  readonly pageToken?: string;
 }
 
 export interface ListStackBackupsResponse {
   /** Oldest first. */
   readonly backups: readonly StackBackup[];
-  /** The named stack's backups that have failed since its last success, newest first. */
+  /** The named stack's backups that have failed since its last success, newest first. On the first page only. */
   readonly failures: readonly VolumeOperation[];
+  /** Unset on the last page. All pages are from one reading of the repository. */
+  readonly nextPageToken?: string;
 }
 
 export interface VerifyStackRequest {

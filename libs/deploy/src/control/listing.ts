@@ -3,11 +3,11 @@ import { STACK_LABEL } from '@skep/objects';
 import { type Control, READ } from './control.ts';
 import { failedWith } from './failed-call.ts';
 
-/** How often a listing restarts because its store version has been compacted. */
+/** How often a listing restarts because the manager no longer has its version. */
 const LISTING_ATTEMPTS_MAX = 5;
 
 /** Reads all pages of a listing, which are of one version. */
-export async function readPages<Page extends { readonly nextPageToken: string }>(
+export async function readPages<Page extends { readonly nextPageToken?: string }>(
   read: (pageToken: string) => Promise<Page>,
 ): Promise<readonly Page[]> {
   for (let attempt = 1; ; attempt += 1) {
@@ -19,7 +19,7 @@ export async function readPages<Page extends { readonly nextPageToken: string }>
   }
 }
 
-async function readOnce<Page extends { readonly nextPageToken: string }>(
+async function readOnce<Page extends { readonly nextPageToken?: string }>(
   read: (pageToken: string) => Promise<Page>,
 ): Promise<readonly Page[]> {
   const pages: Page[] = [];
@@ -27,7 +27,7 @@ async function readOnce<Page extends { readonly nextPageToken: string }>(
   do {
     const page = await read(pageToken);
     pages.push(page);
-    pageToken = page.nextPageToken;
+    pageToken = page.nextPageToken ?? '';
   } while (pageToken !== '');
   return pages;
 }

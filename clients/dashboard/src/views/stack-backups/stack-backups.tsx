@@ -8,7 +8,7 @@ import { Badge } from '../../components/status.tsx';
 import { idOf, Table } from '../../components/table.tsx';
 import { hasRole } from '../../session/cluster.ts';
 import { useCall, useLoad } from '../../session/hooks.ts';
-import { useTick } from '../../session/polling.ts';
+import { listStackBackups, useTick } from '../../session/polling.ts';
 import { call } from '../../session/socket.ts';
 import { VerifyAction } from '../volume/actions.tsx';
 import { BackupId, BackupList } from '../volume/backup-list.tsx';
@@ -72,7 +72,7 @@ interface BackupsProps {
 }
 
 function Backups({ stack, endedAtMs, canUndo, onStarted }: BackupsProps): VNode {
-  const listing = useCall('listStackBackups', { stack }, endedAtMs);
+  const listing = useLoad(() => listStackBackups(stack), stack, endedAtMs);
   const actions = onStarted && (
     <div class="actions">
       {canUndo && <RestoreAction {...{ stack, onStarted }} />}

@@ -8,7 +8,7 @@ import { Problems } from '../../components/status.tsx';
 import { idOf, Table } from '../../components/table.tsx';
 import { hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall, useLoad } from '../../session/hooks.ts';
-import { useTick } from '../../session/polling.ts';
+import { listVolumeBackups, useTick } from '../../session/polling.ts';
 import { call } from '../../session/socket.ts';
 import { BackUpAction, MoveAction, RestoreAction, type Started, UndoAction, VerifyAction } from './actions.tsx';
 import { BackupId, BackupList } from './backup-list.tsx';
@@ -109,9 +109,9 @@ interface BackupsProps {
 /** Reading the repository is slow and may cost money, so it is repeated only when the volume changes. */
 function Backups({ name, volume, onStarted }: BackupsProps): VNode {
   const { backedUpAtMs, state, verifying, verified: proof, verificationFailed } = volume ?? {};
-  const listing = useCall(
-    'listVolumeBackups',
-    { name },
+  const listing = useLoad(
+    () => listVolumeBackups(name),
+    name,
     [backedUpAtMs, state === 'backing-up', verifying, proof?.verifiedAtMs, verificationFailed].join(),
   );
   return (

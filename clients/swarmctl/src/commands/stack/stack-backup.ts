@@ -5,6 +5,7 @@ import { refuseEmptyValues } from '../../cli/empty-values.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
+import { listStackBackups } from '../../client/backup-lists.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -79,8 +80,8 @@ export function addStackBackups(parent: Command, terminal: Terminal): void {
     refuseEmptyValues(command);
     checkListFormat(flags);
     const stack = given ?? (await findProjectName(terminal)) ?? '';
-    await withConnection(addressFor(command, terminal), async ({ stackBackups }) => {
-      const { backups, failures } = await stackBackups.listStackBackups({ stack }, REPOSITORY_CALL);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { backups, failures } = await listStackBackups(connection, stack);
       printListing(terminal.out, flags, backupListing(backups, stack === '' || flags.format !== undefined));
       warn(
         terminal,

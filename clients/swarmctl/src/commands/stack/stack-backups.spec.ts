@@ -166,6 +166,18 @@ describe('stack backups', () => {
     expect(listed.err).toBe('warning: The backup at 1970-01-01T00:00:02Z failed. No space.\n');
   });
 
+  it('reads every page, and starts again if the leader has lost the list', async () => {
+    const asked = [];
+    manager.stackBackups.listStackBackups = async ({ pageSize, pageToken }) => {
+      asked.push([pageSize, pageToken]);
+      if (asked.length === 2) throw new RpcError('out-of-range', 'The list is no longer kept.');
+      const backups = [{ ...BACKUP, id: pageToken || 'first' }];
+      return { backups, failures: [], ...(!pageToken && { nextPageToken: 'second' }) };
+    };
+    expect((await stack('backups -q')).out).toBe('first\nsecond\n');
+    expect(asked.join(' ')).toBe('0, 0,second 0, 0,second');
+  });
+
   it('lists those of all stacks outside a project', async () => {
     expect(cells(await stack('backups'))[2]).toMatch(/^99999999\|blog\|[^|]+\|-\|-\|/);
     expect((await stack('backups -q')).out).toBe('abcd1234\n99999999\n');

@@ -2,9 +2,9 @@
 import type { LocalVolume } from '@skep/contracts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
+import { listVolumeBackups } from '../../client/backup-lists.ts';
 import type { Connection } from '../../client/connection.ts';
 import { listServices, READ } from '../../client/listing.ts';
-import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 
 /**
  * Releases the lost volumes that can be refilled, and returns the others. A volume is not released if another node has
@@ -26,7 +26,7 @@ export async function refillFolders(
     // A pin that was restored with the cluster's state may not know of the later backups.
     const isSaved =
       volume.backedUpAtMs !== undefined ||
-      (hasRepository && (await backups.listVolumeBackups({ name: volume.name }, REPOSITORY_CALL)).snapshots.length > 0);
+      (hasRepository && (await listVolumeBackups({ backups }, volume.name)).snapshots.length > 0);
     if (!isSaved) unsaved.push(volume);
   }
   const waiting = unsaved.flatMap((one) => (folders.includes(one) ? [] : one.services));

@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
+import { listVolumeBackups } from '../../client/backup-lists.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -73,7 +74,7 @@ function addList(parent: Command, terminal: Terminal): void {
     checkListFormat(flags);
     await withConnection(addressFor(command, terminal), async (connection) => {
       const name = await resolveVolume(connection, given ?? '', terminal, 'read');
-      const { snapshots, failures } = await connection.backups.listVolumeBackups({ name }, REPOSITORY_CALL);
+      const { snapshots, failures } = await listVolumeBackups(connection, name);
       printListing(terminal.out, flags, snapshotListing(snapshots));
       warn(
         terminal,

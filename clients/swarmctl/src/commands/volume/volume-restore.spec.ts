@@ -92,6 +92,15 @@ it('calls a verification by its name, and shows what it waits for', async () => 
   expect(err).toContain('(waiting for the health check)\nThe verification of volume "db" failed. No rows.');
 });
 
+it('lists the backups of every page', async () => {
+  manager.backups.listVolumeBackups = async ({ pageSize, pageToken }) => ({
+    snapshots: [{ ...SNAPSHOT, id: pageToken || 'first' }],
+    failures: [],
+    ...(pageSize === 0 && !pageToken && { nextPageToken: 'second' }),
+  });
+  expect((await swarmctl('backups -q')).out).toBe('first\nsecond\n');
+});
+
 it('marks the verified backup, and names clusters only if there are several', async () => {
   const list = async (...snapshots) => {
     manager.backups.listVolumeBackups = async () => ({ snapshots, failures: [] });

@@ -1,6 +1,6 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
 import { nameSome } from '@skep/base';
-import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -18,6 +18,7 @@ import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import { artifactBackup, type ArtifactBackupDependencies } from './artifact-backup.ts';
 import { planBackup } from './backup-plan.ts';
 import { fileFetcher } from './file-fetch.ts';
+import { HeldLists } from './held-lists.ts';
 import { enginesFor, type RepositoryQueries, repositoryCall } from './repository-queries.ts';
 import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
@@ -32,6 +33,7 @@ export function backupHandlers(
 ): RpcHandlers<BackupsMethods> {
   const { store, clock, random, guard, pool, selfNodeId } = dependencies;
   const handle = repositoryCall(access);
+  const lists = new HeldLists<VolumeSnapshot>(dependencies);
   return {
     backUpArtifacts: artifactBackup(access, dependencies),
     fetchBackupFiles: fileFetcher(access, dependencies, queries),
@@ -58,16 +60,16 @@ export function backupHandlers(
       return access.write(context, (view) => planBackup(view, request, facts));
     }),
 
-    listVolumeBackups: handle(async ({ name }, context, view) => {
+    listVolumeBackups: handle(async (request, context, view) => {
+      const { name, pageToken } = request;
       const pin = view.get('pin', name);
-      const { snapshots } = await queries.list(name, enginesFor(pool, pin), context.signal);
       const principal = guard.principalOf(context);
-      return {
-        snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one)),
-        failures: isInScope(principal, pin?.stack)
-          ? failuresSinceBackup(pin).map((one) => wholeOperation(view, one))
-          : [],
-      };
+      const { items, ...next } = await lists.page(request, [principal, name], async () => {
+        const { snapshots } = await queries.list(name, enginesFor(pool, pin), context.signal);
+        return snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one));
+      });
+      const failures = !pageToken && isInScope(principal, pin?.stack) ? failuresSinceBackup(pin) : [];
+      return { snapshots: items, failures: failures.map((one) => wholeOperation(view, one)), ...next };
     }),
 
     undoVolumeRestore: handle((request, context) => {

@@ -36,6 +36,7 @@ import {
 } from '../stacks/stack-handlers.ts';
 import { failuresSinceBackup } from './backup-handlers.ts';
 import type { OperationFacts } from './backup-plan.ts';
+import { HeldLists } from './held-lists.ts';
 import { enginesFor, type RepositoryQueries, repositoryCall } from './repository-queries.ts';
 import { describeNewerData } from './restore-plan.ts';
 import {
@@ -56,6 +57,7 @@ export function stackBackupHandlers(
 ): RpcHandlers<StackBackupsMethods> {
   const { clock, random, guard, pool } = dependencies;
   const handle = repositoryCall(access);
+  const lists = new HeldLists<StackBackup>(dependencies);
   const factsOf = (context: CallContext): OperationFacts => ({
     principal: guard.principalOf(context),
     id: random.objectId(),
@@ -92,10 +94,12 @@ export function stackBackupHandlers(
       return access.write(context, (now) => planStackBackup(now, request, facts, files));
     }),
 
-    listStackBackups: handle(async ({ stack }, context, view) => ({
-      backups: await list(view, stack, context),
-      failures: failuresOf(view, stack),
-    })),
+    listStackBackups: handle(async (request, context, view) => {
+      const { stack, pageToken } = request;
+      const selection = [guard.principalOf(context), stack];
+      const { items, ...next } = await lists.page(request, selection, () => list(view, stack, context));
+      return { backups: items, failures: pageToken ? [] : failuresOf(view, stack), ...next };
+    }),
 
     verifyStack: handle(async ({ stack, backup: reference }, context, view) => {
       const backup = await choose(checked(view, stack), stack, reference, context);

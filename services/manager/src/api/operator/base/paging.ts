@@ -75,7 +75,8 @@ export function mergeById<T extends { readonly id: string }>(lists: readonly (re
   return [...byId.values()].sort((a, b) => compareText(a.id, b.id));
 }
 
-function pageSizeOf({ pageSize }: PageRequest): number {
+/** Throws RpcError: invalid-argument. */
+export function pageSizeOf({ pageSize }: PageRequest): number {
   if (!Number.isInteger(pageSize) || pageSize < 0 || pageSize > PAGE_SIZE_MAX) {
     throw new RpcError('invalid-argument', `page_size: ${pageSize} given, wanted 0 to ${PAGE_SIZE_MAX}.`);
   }
