@@ -17,6 +17,8 @@ export interface CommandOptions {
   readonly answers?: readonly string[];
   readonly onQuestion?: (question: string) => void;
   readonly isTty?: boolean;
+  /** Default: a clock that stands still. */
+  readonly now?: () => number;
   readonly interrupted?: AbortSignal;
   /** Called as it comes, for commands that end when somebody has seen enough. */
   readonly onOutput?: (texts: { readonly out: string; readonly err: string }) => void;
@@ -47,7 +49,7 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
     out: sink('out'),
     err: sink('err'),
     environment: options.environment ?? {},
-    now: () => 61_000,
+    now: options.now ?? (() => 61_000),
     readInputBytes: async () => Buffer.from(options.input ?? ''),
     raw: () => ({ input: Readable.from([options.input ?? '']), out: streamOf('out'), err: streamOf('err') }),
     ask: async (question) => {

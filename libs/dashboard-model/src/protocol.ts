@@ -71,6 +71,7 @@ export const FORWARDED_METHODS = {
   getRevisionChanges: 'Stacks',
   getRevisionFile: 'Stacks',
   rollBackStack: 'Stacks',
+  getOperation: 'Stacks',
   listImageUpdates: 'Upgrades',
   upgradeStack: 'Upgrades',
   getUpgrade: 'Upgrades',

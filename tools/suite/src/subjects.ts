@@ -40,6 +40,7 @@ const RELEASE_FILES = [
   // Further cases of a feature whose whole path another file tests.
   'cluster/evacuation',
   'cluster/life-of-a-node',
+  'dashboard/dashboard-progress',
   'dashboard/dashboard-state',
   'dashboard/dashboard-views',
   'databases/mysql',

@@ -12,6 +12,7 @@ import { problemsAbout } from '../session/cluster.ts';
 import { useCall } from '../session/hooks.ts';
 import { useTick } from '../session/polling.ts';
 import { call } from '../session/socket.ts';
+import { OperationStep } from './volume/operation-step.tsx';
 import { PROGRESS_PERIOD_MS } from './volume/operation.tsx';
 
 const RESULT_SHOWN_MS = 24 * 3_600_000;
@@ -143,6 +144,7 @@ export function UpgradeStatus({ stack, services }: StatusProps): VNode | null {
           <Badge tone={tone}>{label}</Badge>
           <span class="muted">{formatTime(upgrade.endedAtMs ?? startedAtMs)}</span>
         </div>
+        {(phase === 'backing-up' || phase === 'restoring') && <VolumeWork stack={stack} />}
         {!isListed && summary !== '' && (
           <p>
             <Message>{summary}</Message>
@@ -156,4 +158,10 @@ export function UpgradeStatus({ stack, services }: StatusProps): VNode | null {
       </div>
     </section>
   );
+}
+
+/** The progress of the running upgrade's backup or restore. */
+function VolumeWork({ stack }: { readonly stack: string }): VNode | null {
+  const part = useCall('getOperation', { stack, id: '' }, useTick(PROGRESS_PERIOD_MS)).value?.part;
+  return part?.operation.state === 'running' ? <OperationStep progress={part} /> : null;
 }

@@ -8,7 +8,7 @@ it.each([false, true])('warns once of a success that answers ever more 5xx, with
   let [count, printed] = [0, ''];
   const judgeServices = async () => ({ states: [{ ...state, answersWarning: `${(count += 5)} failed` }] });
   const err = { isTty: false, write: (text) => (printed += text) };
-  const watch = new ServiceWatch({ control: { judgeServices } }, [{ service }], { quiet }, { err });
+  const watch = new ServiceWatch({ control: { judgeServices } }, [{ service }], { quiet }, { err, now: () => 0 });
   await watch.look([{ service }], 0);
   await watch.look([{ service }], 0);
   expect(printed.match(/.*warning.*/g)).toEqual(['web: warning: 5 failed; see "swarmctl route errors"']);

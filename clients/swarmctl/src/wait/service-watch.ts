@@ -78,7 +78,7 @@ function printerOf(
     for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
     warnOnce('answersWarning', state.answersWarning && `${state.answersWarning}; see "swarmctl route errors"`);
     warnOnce('firstStartWarning', state.firstStartWarning);
-    const { notes, moving } = transfers.take(state.transfers?.items ?? []);
+    const { notes, moving } = transfers.take(state.transfers?.items ?? [], terminal.now());
     for (const line of notes) display.note(line);
     const isSettled = verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring');
     const runsNothing =

@@ -162,7 +162,7 @@ class StackDisplay {
     this.connection = connection;
     this.options = options;
     this.terminal = terminal;
-    this.part = new OperationDisplay(terminal.err);
+    this.part = new OperationDisplay(terminal);
   }
 
   async show(operation: Operation, { release, rollback, part }: GetOperationResponse): Promise<void> {

@@ -10,6 +10,8 @@ import { OperationDisplay } from '../output/progress/operation-progress.ts';
 import { describeOngoingOfStack } from './stack-operation.ts';
 
 const RETRY_MS = 500;
+/** The leader sends only changes, so the rate of work that stands still has to fall without it. */
+const REDRAW_PERIOD_MS = 1_000;
 /** Attempts in a row without an answer, which take two minutes or more: the manager's own node may be stalled. */
 const RETRIES_MAX = 240;
 
@@ -49,18 +51,23 @@ export function awaitOperation(
   { quiet = false }: { readonly quiet?: boolean },
 ): Promise<VolumeOperation> {
   const [name = ''] = started.volumes;
-  const display = quiet ? undefined : new OperationDisplay(terminal.err);
+  const display = quiet ? undefined : new OperationDisplay(terminal);
   return terminal.interruptible(async (signal) => {
     for (let retries = 0; retries < RETRIES_MAX && !signal.aborted; retries += 1) {
+      let redrawing: NodeJS.Timeout | undefined;
       try {
         const updates = connection.volumeOperations.watchVolumeOperation({ name, operationId: started.id }, { signal });
         for await (const update of updates) {
           if (update.operation.state !== 'running') return update.operation;
           retries = 0;
           display?.show(update);
+          clearInterval(redrawing);
+          redrawing = setInterval(() => display?.show(update), REDRAW_PERIOD_MS);
         }
       } catch (error) {
         if (!isTransient(error)) throw error;
+      } finally {
+        clearInterval(redrawing);
       }
       await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }

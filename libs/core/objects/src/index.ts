@@ -69,6 +69,7 @@ export { dueRole } from './nodes/due-role.ts';
 export { formatBytes, formatCompactBytes } from './byte-size.ts';
 export { durationText, formatDuration } from './duration.ts';
 export { IMAGE_DISK_REMEDY } from './images/disk-remedy.ts';
+export { computePace, describeBytesDone, type Pace } from './pace.ts';
 export { describeTransfer, isTransferred } from './images/image-transfer.ts';
 export { hostnameIn, hostnameOf } from './nodes/node-names.ts';
 export {

@@ -1,11 +1,12 @@
 import type { VolumeOperation, WatchVolumeOperationResponse } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
-import { formatBytes, formatDuration, formatTime } from '../../components/format.ts';
+import { formatDuration, formatTime } from '../../components/format.ts';
 import { Message, Notice } from '../../components/layout.tsx';
 import { Badge } from '../../components/status.tsx';
 import { cluster, hasRole } from '../../session/cluster.ts';
 import { call, type CallError, openCall } from '../../session/socket.ts';
+import { OperationStep } from './operation-step.tsx';
 
 export const PROGRESS_PERIOD_MS = 1_000;
 
@@ -45,15 +46,13 @@ export function Operation({
   readonly name?: string;
   readonly progress: WatchVolumeOperationResponse;
 }): VNode {
-  const { operation, doneBytes, totalBytes, awaitedNode, awaited = '' } = progress;
-  const { state, phase, volumes, stack, targetNodeId, error, notes, cancelRequested, unhealthy } = operation;
+  const { operation } = progress;
+  const { state, volumes, stack, targetNodeId, error, notes, cancelRequested, unhealthy } = operation;
   const kind = nounOf(operation);
   const title = kind === 'restore' && 'copies' in operation.parameters ? 'Undo of the restore' : TITLES[kind];
-  const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
   const isRunning = state === 'running';
   const hasPlace = targetNodeId !== '' && stack === undefined;
   const place = hasPlace ? ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}` : '';
-  const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
   const { startedAtMs, endedAtMs } = operation;
   // The list of backups shows a backup's time, so its duration is shown here instead of a second time.
   const isListed = kind === 'backup' && state === 'succeeded';
@@ -70,16 +69,7 @@ export function Operation({
           )}
           <span class="muted">{when}</span>
         </div>
-        {isRunning && (
-          <>
-            <progress aria-label="Progress" max={totalBytes || 1} value={totalBytes > 0 ? doneBytes : 0} />
-            <p>
-              Step: {phase.replaceAll('-', ' ')}
-              {doneBytes + totalBytes > 0 && `, ${amount}`}
-              {wait !== '' && `, waiting for ${wait}`}
-            </p>
-          </>
-        )}
+        {isRunning && <OperationStep progress={progress} />}
         {error !== '' && (
           <p>
             <Message>{error}</Message>

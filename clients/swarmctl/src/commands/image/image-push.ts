@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
 import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
-import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
+import { computePace, describeTransfer, hostnameOf, isTransferred, type Pace } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { repeat } from '../../cli/repeat.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -63,6 +63,7 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   const sendWhole = (reason: string): undefined => void line.note(`Sending all of ${name}: ${reason}.`);
   const stream = await dialNode(connection, { nodeId: node.id, transfer: {} });
   let remedy = '';
+  let pace: Pace | undefined;
   let unpacking: NodeJS.Timeout | undefined;
   const onProgress = (transfer: ImageTransfer): void => {
     clearTimeout(unpacking);
@@ -70,7 +71,9 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
     if (isTransferred(transfer)) unpacking = setTimeout(() => line.note(notice), LOAD_NOTICE_MS);
     if (transfer.doneBytes > 0) remedy = ' The node keeps the finished layers for the next attempt.';
     const share = isTransferred(transfer) ? 1 : transfer.doneBytes / transfer.totalBytes;
-    line.show(`node ${hostnameOf(node)}: ${describeTransfer(name, transfer)}`, { phase: name, share });
+    const position = { phase: name, atMs: terminal.now() };
+    pace = computePace(pace, { ...transfer, ...position });
+    line.show(`node ${hostnameOf(node)}: ${describeTransfer(name, transfer, pace)}`, { ...position, share });
   };
   const onFallback = (problem: string): void =>
     line.note(`Reading all of ${name}, because single layers cannot be read: ${problem}`);

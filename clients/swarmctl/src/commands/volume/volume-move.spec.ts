@@ -58,7 +58,7 @@ it('follows a move through a change of leader, with a line for each tenth', asyn
   expect(await swarmctl('volume move db w2')).toEqual({
     code: 0,
     out: 'db\n',
-    err: 'db: copying 50% of 1KiB\ndb: final copy\nA note.\n',
+    err: 'db: copying 512 B of 1 KiB\ndb: final copy\nA note.\n',
   });
 });
 
@@ -66,8 +66,23 @@ it('redraws a bar on a terminal, and fails with the move', async () => {
   answerWatches([update({}, 0, 100), update({}, 50, 100), update({ state: 'failed', error: 'The disk is full.' })]);
   const { code, out, err } = await swarmctl('volume move db w2', { isTty: true });
   expect({ code, out }).toEqual({ code: 1, out: '' });
-  expect(err).toContain(`\u001b[1A\r\u001b[Jdb: copying [${'='.repeat(14)}>${' '.repeat(15)}] 50% of 100B\n`);
+  expect(err).toContain(`\u001b[1A\r\u001b[Jdb: copying [${'='.repeat(14)}>${' '.repeat(15)}] 50 B of 100 B\n`);
   expect(err).toContain('The move of volume "db" failed. The disk is full.');
+});
+
+it('shows that a move stands still, although the leader sends nothing', async () => {
+  const stalled = Promise.withResolvers();
+  manager.volumeOperations.watchVolumeOperation = async (_request, _context, out) => {
+    await out.write(update({}, 50, 100));
+    await stalled.promise;
+    await out.write(update({ state: 'succeeded' }));
+  };
+  let nowMs = 0;
+  const now = () => {
+    if (nowMs > 0) stalled.resolve();
+    return (nowMs += 1_000);
+  };
+  expect((await swarmctl('volume move db w2', { isTty: true, now })).err).toContain('50 B of 100 B, 0 B/s\n');
 });
 
 it('says that the move continues when it is interrupted', async () => {

@@ -1,9 +1,12 @@
 import type { WatchVolumeOperationResponse } from '@skep/contracts';
-import { formatCompactBytes } from '@skep/objects';
-import type { TextSink } from '../../cli/terminal.ts';
+import { computePace, describeBytesDone, type Pace } from '@skep/objects';
+import type { Terminal } from '../../cli/terminal.ts';
 import { ProgressLine } from './progress-line.ts';
 
-const BAR_WIDTH = 30;
+const BAR_WIDTH_MIN = 10;
+const BAR_WIDTH_MAX = 30;
+/** The room that the bar leaves, so that it keeps its width while the figures change. */
+const FIGURES_WIDTH = ' [] 999.9 MiB of 999.9 MiB, 999.9 MiB/s, 9m59s left '.length;
 
 /** The phases whose names would not tell a user what happens. */
 const PHASE_TEXTS: Readonly<Record<string, string>> = {
@@ -13,28 +16,30 @@ const PHASE_TEXTS: Readonly<Record<string, string>> = {
 
 /** Shows an operation on volumes: a line for each phase, which on a terminal has a bar that changes in place. */
 export class OperationDisplay {
-  readonly #sink: TextSink;
+  readonly #terminal: Pick<Terminal, 'err' | 'now'>;
   readonly #line: ProgressLine;
+  #pace: Pace | undefined;
 
-  constructor(sink: TextSink) {
-    this.#sink = sink;
-    this.#line = new ProgressLine(sink);
+  constructor(terminal: Pick<Terminal, 'err' | 'now'>) {
+    this.#terminal = terminal;
+    this.#line = new ProgressLine(terminal.err);
   }
 
   show({ operation, doneBytes, totalBytes, awaitedNode, awaited = '' }: WatchVolumeOperationResponse): void {
-    const { phase, volumes, stack } = operation;
-    const share = totalBytes === 0 ? undefined : Math.min(1, doneBytes / totalBytes);
-    const parts = [`${stack?.name ?? volumes.join(', ')}: ${PHASE_TEXTS[phase] ?? phase.replaceAll('-', ' ')}`];
+    const { id, phase, volumes, stack } = operation;
+    const { isTty, columns } = this.#terminal.err;
+    const atMs = this.#terminal.now();
+    this.#pace = computePace(this.#pace, { phase: `${id} ${phase}`, atMs, doneBytes, totalBytes });
+    const share = totalBytes === 0 ? 0 : Math.min(1, doneBytes / totalBytes);
+    const title = `${stack?.name ?? volumes.join(', ')}: ${PHASE_TEXTS[phase] ?? phase.replaceAll('-', ' ')}`;
     const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
-    if (wait !== '') parts.push(`(waiting for ${wait})`);
-    else if (share !== undefined) {
-      if (this.#sink.isTty) parts.push(bar(share));
-      parts.push(`${Math.floor(share * 100)}% of ${formatCompactBytes(totalBytes)}`);
-    } else if (doneBytes > 0) parts.push(formatCompactBytes(doneBytes));
-    this.#line.show(parts.join(' '), { phase, share: share ?? 0, wait });
+    const width = Math.min(BAR_WIDTH_MAX, columns - title.length - FIGURES_WIDTH);
+    const hasBar = isTty && totalBytes > 0 && width >= BAR_WIDTH_MIN;
+    const rest = wait === '' ? [hasBar && bar(share, width), describeBytesDone(this.#pace)] : [`(waiting for ${wait})`];
+    this.#line.show([title, ...rest].filter(Boolean).join(' '), { phase, share, wait, atMs });
   }
 }
 
-function bar(share: number): string {
-  return `[${`${'='.repeat(Math.max(0, Math.round(share * BAR_WIDTH) - 1))}>`.padEnd(BAR_WIDTH)}]`;
+function bar(share: number, width: number): string {
+  return `[${`${'='.repeat(Math.max(0, Math.round(share * width) - 1))}>`.padEnd(width)}]`;
 }

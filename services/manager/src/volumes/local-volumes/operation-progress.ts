@@ -19,19 +19,19 @@ export class OperationProgress {
     return this.byOperation.get(operationId) ?? UNKNOWN;
   }
 
-  /** The combined progress of the parts of one operation. */
+  /** The combined progress of the parts of one operation. Its total is unknown if that of a working part is. */
   ofAll(operationIds: readonly string[]): Progress {
-    return operationIds
-      .map((id) => this.of(id))
-      .reduce(
-        (a, b) => ({
-          doneBytes: a.doneBytes + b.doneBytes,
-          totalBytes: a.totalBytes + b.totalBytes,
-          awaitedNode: a.awaitedNode || b.awaitedNode,
-          awaited: a.awaited || b.awaited,
-        }),
-        UNKNOWN,
-      );
+    const parts = operationIds.map((id) => this.of(id));
+    const hasTotal = parts.every(({ doneBytes, totalBytes }) => doneBytes === 0 || totalBytes > 0);
+    return parts.reduce(
+      (a, b) => ({
+        doneBytes: a.doneBytes + b.doneBytes,
+        totalBytes: hasTotal ? a.totalBytes + b.totalBytes : 0,
+        awaitedNode: a.awaitedNode || b.awaitedNode,
+        awaited: a.awaited || b.awaited,
+      }),
+      UNKNOWN,
+    );
   }
 
   report(operationId: string, progress: Partial<Progress>): void {
