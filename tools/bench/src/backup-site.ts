@@ -64,11 +64,11 @@ export class BackupSite {
     const groups = Array.from({ length: serviceCount }, (_, service) =>
       Array.from({ length: volumeCount }, (_, volume) => `s${service}v${volume}`),
     );
-    const services = groups.map((keys, at) => [
+    const services = groups.map((keys, at): [string, object] => [
       `s${at}`,
       { ...this.#service, volumes: keys.map((key) => `${key}:/data/${key}`) },
     ]);
-    const volumes = groups.flat().map((key) => [key, {}]);
+    const volumes = groups.flat().map((key): [string, object] => [key, {}]);
     const file = `${this.#cluster.client.directory}/${stack}.yaml`;
     writeFileSync(
       file,

@@ -31,7 +31,7 @@ const OPTIONS = {
 interface Run {
   readonly site: BackupSite;
   readonly rounds: number;
-  add(row: string, column: typeof SKEP, value: number, unit: string): void;
+  readonly add: (row: string, column: typeof SKEP, value: number, unit: string) => void;
 }
 
 type Row = (run: Run) => Promise<void>;
