@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { eventually } from '@skep/testing';
-import { buildPostgresImage } from '../databases/postgres-image.ts';
+import { buildPostgresImage } from '@skep/testing/databases';
 import type { RecordedCluster } from './recorded-cluster.ts';
 import { json, type Swarmctl, TIMEOUT_MS } from './workload.ts';
 

@@ -12,7 +12,7 @@ import {
   VirtualClock,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { postgresProgram } from '../databases/postgres-image.ts';
+import { postgresProgram } from '@skep/testing/databases';
 import { expectIntact } from '../losses.ts';
 import {
   ADDRESSES,

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { condaForgeProgram, LAB_CACHE, mustRunCommand, type TestImage, withFileLock } from '@skep/testing';
-import { buildDatabaseImage, type DatabaseImageOptions } from './database-image.ts';
+import { buildDatabaseImage, type DatabaseImageOptions } from '@skep/testing/databases';
 
 const DOWNLOAD_TIMEOUT_MS = 10 * 60_000;
 const MARIADB_CACHE = `${LAB_CACHE}/mariadb`;

@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectIntact } from '../losses.ts';
 import { RCLONE, useS3Repository } from '../s3-server.ts';
-import { buildPostgresImage, postgresProgram } from './postgres-image.ts';
+import { buildPostgresImage, postgresProgram } from '@skep/testing/databases';
 
 const PROGRAMS = { 'postgres 15': await postgresProgram(15), rclone: RCLONE };
 

@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { buildTestImage, condaForgeProgram, mustRunCommand, needsPrograms } from '@skep/testing';
-import { buildPostgresImage, postgresProgram } from '../databases/postgres-image.ts';
+import { buildPostgresImage, postgresProgram } from '@skep/testing/databases';
 
 /** It has the layout of the tutorial's version, and other tests install it anyway. */
 const POSTGRES_MAJOR = 15;

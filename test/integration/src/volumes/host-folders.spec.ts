@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { eventually, needsPrograms, useLocalRepository } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
-import { buildPostgresImage, postgresProgram } from '../databases/postgres-image.ts';
+import { buildPostgresImage, postgresProgram } from '@skep/testing/databases';
 import { expectIntact } from '../losses.ts';
 
 const PROGRAMS = { 'postgres 15': await postgresProgram(15) };

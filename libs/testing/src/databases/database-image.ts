@@ -2,7 +2,9 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { mustRunCommand, staticBusybox, type TestImage } from '@skep/testing';
+import { staticBusybox } from '../lab/busybox.ts';
+import { mustRunCommand } from '../lab/command.ts';
+import type { TestImage } from '../lab/test-image.ts';
 
 const BUILD_TIMEOUT_MS = 120_000;
 

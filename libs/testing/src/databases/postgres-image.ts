@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { condaForgeProgram, type TestImage } from '@skep/testing';
+import { ROOT } from '../cluster/releases.ts';
+import { condaForgeProgram } from '../lab/conda-forge.ts';
+import type { TestImage } from '../lab/test-image.ts';
 import { buildDatabaseImage } from './database-image.ts';
 
 const PROGRAMS = ['postgres', 'initdb', 'psql', 'pg_ctl', 'pg_dump', 'pg_dumpall', 'pg_isready', 'pg_restore'];
@@ -28,7 +30,7 @@ export async function buildPostgresImage(major: number): Promise<TestImage> {
     programDirectory: `${prefix}/bin`,
     user: 'postgres',
     directories: [volume],
-    entrypoint: readFileSync(`${import.meta.dirname}/postgres-entrypoint.sh`, 'utf8'),
+    entrypoint: readFileSync(`${ROOT}/libs/testing/src/databases/postgres-entrypoint.sh`, 'utf8'),
     changes: [
       'ENV LANG=C.UTF-8',
       `ENV PG_MAJOR=${major}`,

@@ -1,0 +1,2 @@
+export { buildDatabaseImage, type DatabaseImageOptions } from './database-image.ts';
+export { buildPostgresImage, postgresProgram } from './postgres-image.ts';
