@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { IprouteHost, ShellCommandRunner } from '@skep/adapter-iproute';
 import { StateDirectory } from '@skep/adapter-state-dir';
-import { collectAfterStart, PinoLogger, SettingsError, SystemClock } from '@skep/adapter-system';
+import { collectAfterStart, countBuffersAsHeap, PinoLogger, SettingsError, SystemClock } from '@skep/adapter-system';
 import { messageOf } from '@skep/base';
 import { toReservedRanges } from '@skep/objects';
 import { NodeNames } from './network/dns/node-names.ts';
@@ -22,6 +22,7 @@ async function run(settings: WorkerSettings): Promise<void> {
   await import('@skep/adapter-grpc');
   await nextTurn();
   const { runWorker } = await import('./process/run-worker.ts');
+  countBuffersAsHeap();
   collectAfterStart();
   await runWorker(settings, { state, names, clock, logger });
 }

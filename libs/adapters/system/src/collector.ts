@@ -3,10 +3,11 @@ import { runInNewContext } from 'node:vm';
 
 /**
  * Makes the garbage collector count buffers like heap memory. Otherwise V8 runs a full collection after every 64 MiB of
- * buffers, which would take most of the time of a leader that sends gigabytes to thousands of nodes.
+ * buffers, which would take most of the time of a leader that sends gigabytes to thousands of nodes. A worker, whose
+ * heap is small, would run one for every few megabytes that pass through a tunnel.
  *
- * Call it once, at the start of a process with a large heap. It also limits garbage to the size of the live heap. By
- * default, V8 allows up to three times as much.
+ * Call it once, at the start of a process with a large heap or bulk streams. It also limits garbage to the size of the
+ * live heap. By default, V8 allows up to three times as much.
  */
 export function countBuffersAsHeap(): void {
   setFlagsFromString('--external-memory-accounted-in-global-limit');
