@@ -129,3 +129,11 @@ it('stops reading output that nobody takes', async () => {
   await done;
   expect(readCount).toBe(100);
 });
+
+it('passes on the frames that arrive together in one write', async () => {
+  const chunk = Buffer.concat([frame(1, Buffer.from('a')), frame(2, Buffer.from('oops')), frame(1, Buffer.from('b'))]);
+  const writes = [];
+  const stderr = new ErrorLines();
+  await demultiplex(Readable.from([chunk]), { stdout: { write: (data) => writes.push(`${data}`) }, stderr }, signal);
+  expect([writes, stderr.end()]).toEqual([['ab'], 'oops']);
+});

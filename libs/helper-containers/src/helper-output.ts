@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
-import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
+import { FrameSplitter, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 
 const LINE_LENGTH_MAX = 4_096;
 const KEPT_LINES_MAX = 20;
@@ -41,9 +41,15 @@ export async function demultiplex(
   to: { readonly stdout: Writable; readonly stderr: ErrorLines },
   signal: AbortSignal,
 ): Promise<void> {
-  for await (const { stream, data } of readFrames(chunks)) {
-    if (stream === STDOUT_STREAM) to.stdout.write(data);
-    else to.stderr.write(data);
+  const splitter = new FrameSplitter();
+  for await (const chunk of chunks) {
+    const output: Buffer[] = [];
+    for (const { stream, data } of splitter.split(chunk)) {
+      if (stream === STDOUT_STREAM) output.push(data);
+      else to.stderr.write(data);
+    }
+    // A frame often has only 4 KiB, and whoever passes the output on pays for each write.
+    if (output.length > 0) to.stdout.write(output.length === 1 ? output[0] : Buffer.concat(output));
     if (to.stdout.writableNeedDrain) await once(to.stdout, 'drain', { signal });
   }
 }

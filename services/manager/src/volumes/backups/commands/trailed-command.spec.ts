@@ -24,6 +24,14 @@ it.each([1, 5, 1_000])('finds the end in chunks of %i bytes, and none in a strea
   expect(trailed.exitCode).toBe(0);
 });
 
+it.each([1, 7, 20, 1_000])('keeps output that begins like the trailer, in chunks of %i bytes', async (size) => {
+  const trailed = new TrailedCommand(['true']);
+  const marker = trailed.command[4];
+  const output = `${marker.slice(0, -1)}-${marker.slice(0, 8)}`;
+  expect(await textOf(trailed.output(inChunks(Buffer.from(`${output}${marker}003`), size)))).toBe(output);
+  expect(trailed.exitCode).toBe(3);
+});
+
 it.for([
   ['hangs', 'echo started; exec sleep 7777', 143],
   ['ignores SIGTERM', 'trap "" TERM; echo started; exec sleep 7777', 137],

@@ -75,8 +75,8 @@ export class TrailedCommand {
     const trailerBytes = this.marker.length + EXIT_CODE_DIGITS;
     let held: Buffer = Buffer.alloc(0);
     for await (const chunk of chunks) {
-      const data = Buffer.concat([held, chunk]);
-      const end = Math.max(0, data.length - trailerBytes);
+      const data = held.length === 0 ? chunk : Buffer.concat([held, chunk]);
+      const end = this.trailerStartIn(data);
       held = data.subarray(end);
       if (end > 0) yield data.subarray(0, end);
       if (held.length === trailerBytes && held.subarray(0, this.marker.length).equals(this.marker)) {
@@ -84,6 +84,16 @@ export class TrailedCommand {
         return;
       }
     }
+  }
+
+  /** Where the end of `data` begins to look like a trailer. Holding back only that spares most chunks a copy. */
+  private trailerStartIn(data: Buffer): number {
+    const { marker } = this;
+    for (let at = Math.max(0, data.length - marker.length - EXIT_CODE_DIGITS); at < data.length; at += 1) {
+      if (data[at] !== marker[0]) continue;
+      if (data.subarray(at, at + marker.length).equals(marker.subarray(0, data.length - at))) return at;
+    }
+    return data.length;
   }
 }
 
