@@ -35,6 +35,7 @@ describe.each([
   it.each([
     ['half of one', [PG_HALF], 'cut'],
     ['half of the first', [PG_HALF, PG], 'cut'],
+    ['half of the first, before one with INSERT', [PG_HALF, QUOTING], 'cut'],
     ['half of the last', [MYSQL, MYSQL_HALF], 'cut'],
     ["half of MySQL's first", [MYSQL_HALF, MYSQL], 'cut'],
     ['half of a cluster', [CLUSTER_HALF], 'cut'],

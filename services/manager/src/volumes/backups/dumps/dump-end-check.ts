@@ -16,7 +16,9 @@ const ROW = '\nINSERT INTO ';
 /** So can the body of a routine. Routines come before the first table's data. */
 const ROUTINES = ['\nCREATE FUNCTION ', '\nCREATE PROCEDURE '];
 const DATA = '\nCOPY ';
-const MARKS = [...FRAMES.flatMap(({ start, end }) => [start, end]), ...ROUTINES, DATA];
+const MARKS = [...FRAMES.flatMap(({ start, end }) => [start, end]), ...ROUTINES, DATA, ROW];
+/** By the first character of their line. One look at each line is cheaper than a search for each mark. */
+const MARKS_BY_INITIAL = Map.groupBy(MARKS, (mark) => mark.charCodeAt(mark.indexOf('\n') + 1));
 const OVERLAP = Math.max(...MARKS.map(({ length }) => length));
 /** Output that has not begun a dump by then is something else, and is not read further. */
 const PREAMBLE_MAX = 4_096;
@@ -69,9 +71,12 @@ export class DumpEndCheck {
     if (this.preamble !== undefined) this.classify(this.preamble + chunk.toString('latin1', 0, PREAMBLE_MAX));
     if (this.isOther) return this.destroy();
     if (this.terminator !== undefined) return void (this.tail = text.slice(-OVERLAP));
-    this.hasRows ||= text.includes(ROW);
-    for (const { mark } of MARKS.flatMap((one) => this.find(text, one)).toSorted((a, b) => a.at - b.at))
-      this.pass(mark);
+    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {
+      const marks = MARKS_BY_INITIAL.get(text.charCodeAt(at + 1));
+      const mark = marks?.find((one) => this.isNewAt(text, one, at - one.indexOf('\n')));
+      if (mark === ROW) this.hasRows = true;
+      else if (mark !== undefined) this.pass(mark);
+    }
     this.tail = text.slice(-OVERLAP);
   }
 
@@ -97,11 +102,8 @@ export class DumpEndCheck {
     this.preamble = hasBegun ? undefined : preamble;
   }
 
-  /** Finds each occurrence of `mark`, except those that lay wholly in the previous chunk. */
-  private find(text: string, mark: string): readonly { readonly at: number; readonly mark: string }[] {
-    const found = [];
-    let at = text.indexOf(mark, this.tail.length - mark.length + 1);
-    for (; at !== -1; at = text.indexOf(mark, at + 1)) found.push({ at, mark });
-    return found;
+  /** Whether `mark` starts there, and did not lie wholly in the previous chunk. */
+  private isNewAt(text: string, mark: string, at: number): boolean {
+    return at >= 0 && at + mark.length > this.tail.length && text.startsWith(mark, at);
   }
 }
