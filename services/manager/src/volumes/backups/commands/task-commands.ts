@@ -4,6 +4,7 @@ import type { Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { Interruption, OperationFailure } from '../../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../../local-volumes/operations/operation-run.ts';
+import { waitEagerly } from './eager-wait.ts';
 import { withPipefail } from './pipefail.ts';
 import type { Recipe } from '../recipes/recipe.ts';
 import { execInContainer } from './task-exec.ts';
@@ -35,7 +36,8 @@ export async function repeatInTask(
   { isFinal, limitMs, periodMs }: Repetition,
 ): Promise<CommandResult> {
   let last: CommandResult | undefined;
-  await run.waitUntil(async () => isFinal((last = await runInTask(run, task, command)).exitCode), limitMs, periodMs);
+  const isDone = async (): Promise<boolean> => isFinal((last = await runInTask(run, task, command)).exitCode);
+  await waitEagerly(run, isDone, limitMs, periodMs);
   return mustExist(last, "a command's result");
 }
 
@@ -54,7 +56,7 @@ async function runInTask(run: OperationRun, task: Task, command: readonly string
   try {
     const isOver = async (): Promise<boolean> =>
       hasEnded && (loss !== undefined || (await exec.exitCode()) !== undefined);
-    if (!(await run.waitUntil(isOver, COMMAND_MS_MAX, EXIT_POLL_MS))) {
+    if (!(await waitEagerly(run, isOver, COMMAND_MS_MAX, EXIT_POLL_MS))) {
       throw new OperationFailure(`A check did not end within ${COMMAND_MS_MAX / 60_000} minutes. Shorten it.`);
     }
     const exitCode = await exec.exitCode();

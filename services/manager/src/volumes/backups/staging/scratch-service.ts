@@ -22,6 +22,7 @@ import { commandsOf } from '../recipes/policy-commands.ts';
 import { restoredViewOf } from './restored-view.ts';
 import { hostnameOfCopy } from './scratch-hostname.ts';
 import { isolateMounts, removeViews, type ScratchData } from './scratch-mounts.ts';
+import { waitEagerly } from '../commands/eager-wait.ts';
 import { whyNotReady } from '../commands/task-commands.ts';
 import { policyOf } from '../policies/volume-policies.ts';
 
@@ -107,7 +108,7 @@ export async function startScratchService(run: OperationRun, original: Service, 
   await propose(run, { action: 'create', kind: 'service', object });
   const hasSettled = ({ status }: Task): boolean => status.state === 'running' || isTerminal(status.state);
   const tasks = (): readonly Task[] => run.view.tasksOfService(object.id);
-  await run.waitUntil(() => tasks().some(hasSettled), START_WAIT_MS_MAX, POLL_MS);
+  await waitEagerly(run, () => tasks().some(hasSettled), START_WAIT_MS_MAX, POLL_MS);
   const task = tasks().find(hasSettled) ?? tasks()[0];
   if (task?.status.state !== 'running') throw await startFailure(run, original, task, data);
   const state = await run.node(task.nodeId).stateOf(task.status.container?.containerId ?? '');
@@ -167,7 +168,7 @@ export async function stopScratchService(run: OperationRun): Promise<void> {
     !view
       .tasksOnNode(operation.targetNodeId)
       .some((task) => task.serviceName === nameOf(operation) && !isUnresolved(view, task));
-  if (await run.waitUntil(isGone, STOP_WAIT_MS_MAX, POLL_MS)) return;
+  if (await waitEagerly(run, isGone, STOP_WAIT_MS_MAX, POLL_MS)) return;
   throw new OperationFailure(
     `The copy of the service did not stop. Check node ${run.node(operation.targetNodeId).name}.`,
   );
