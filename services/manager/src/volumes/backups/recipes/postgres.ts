@@ -38,6 +38,7 @@ select format('comment on role %I is null', current_user) \gexec`;
 /**
  * Edits only the roles, which precede all rows. POSTGRES_USER exists already, and gets the dump's password only if its
  * variables are unchanged. From version 16, a grantor needs the ADMIN option, which another superuser may lack.
+ * Descriptor 3 gets a copy of the input.
  */
 const EDIT_ROLES = String.raw`
 quoted=$(sql -c 'select quote_ident(current_user)')
@@ -45,10 +46,11 @@ skipped='DROP|CREATE'
 [ "$login" = "$(fingerprint "$(cut -d: -f1 <<<"$login")" "$PGUSER" "$PGPASSWORD")" ] || skipped+='|ALTER'
 edit_roles() {
   while IFS= read -r line; do
+    printf '%s\n' "$line" >&3
     case $line in
       'GRANT '*' GRANTED BY '*) printf 'DO $g$ BEGIN %s EXCEPTION WHEN insufficient_privilege THEN %s; END $g$;\n' \
         "$line" "$(sed 's/ GRANTED BY .*//' <<<"$line")" ;;
-      '\connect '*) printf '%s\n' "$line"; exec cat ;;
+      '\connect '*) printf '%s\n' "$line"; exec tee /dev/fd/3 ;;
       *) [[ $line =~ ^($skipped)' ROLE '('IF EXISTS ')?("$quoted"|"$PGUSER")(';'|' WITH ') ]] ||
         printf '%s\n' "$line" ;;
     esac
@@ -89,13 +91,14 @@ pg_dumpall --no-password --clean --if-exists | {
   echo "-- $(<PG_VERSION) $login $files"
   cat
 }`),
-  restore: bash(`${CONNECT}
-{ read -r && read -r title && read -r && read -r _ major login files; } &&
-  [ "$title" = '-- PostgreSQL database cluster dump' ] ||
-  fail 'The backup is not from pg_dumpall. Restore it with the x-backup that made it.'${TRUST_LOADER}${EDIT_ROLES}
+  // The cluster is emptied before the first line is read, while restic is still opening its repository.
+  restore: bash(`${CONNECT}${TRUST_LOADER}
 sql >/dev/null <<'SQL'${EMPTY_CLUSTER}
 SQL
-end=$({ edit_roles | tee /dev/fd/3 | sql -d postgres >/dev/null; } 3>&1 | tail -c 64)
+{ read -r && read -r title && read -r && read -r _ major login files; } &&
+  [ "$title" = '-- PostgreSQL database cluster dump' ] ||
+  fail 'The backup is not from pg_dumpall. Restore it with the x-backup that made it.'${EDIT_ROLES}
+end=$({ edit_roles | sql -d postgres >/dev/null; } 3>&1 | tail -c 64)
 [[ $end = *$'--\\n-- PostgreSQL database cluster dump complete\\n--' ]] ||
   fail 'The dump is cut off.'${RESTORE_FILES}`),
   check: bash(`${CONNECT}
