@@ -306,8 +306,7 @@ export class IprouteHost {
 
   /** The number of TCP sockets in the network namespace of a process, which is cheap to read; 0 when it is gone. */
   async tcpSocketCount(pid: number): Promise<number> {
-    const files = await Promise.all(['sockstat', 'sockstat6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
-    return countTcpSockets(files.join('\n'));
+    return (await socketCountIn(pid, 'sockstat')) + (await socketCountIn(pid, 'sockstat6'));
   }
 
   /** Where a process's network namespace listens for TCP, such as "[::1]:80". Empty if the process has ended. */
@@ -318,12 +317,16 @@ export class IprouteHost {
 
   /** Whether a process's network namespace has a TCP listener on a non-loopback address. Undefined if it has ended. */
   async isListening(pid: number): Promise<boolean | undefined> {
-    const tables = await Promise.all(['tcp', 'tcp6'].map((file) => readOrEmpty(`/proc/${pid}/net/${file}`)));
-    if (tables.every((table) => table === '')) return undefined;
     const isOpen = ({ address }: Listener): boolean => !address.startsWith('127.') && address !== '::1';
-    return tables.some((table) =>
-      [...parseListeners('tcp', table), ...parseListeners('tcp', table, 'ipv6')].some(isOpen),
-    );
+    // For each table, the kernel walks the connection hash of the whole machine. IPv4 always has the engine's resolver,
+    // so it is read last, and IPv6 only if it has a socket.
+    const files = (await socketCountIn(pid, 'sockstat6')) > 0 ? ['tcp6', 'tcp'] : ['tcp'];
+    for (const file of files) {
+      const table = await readOrEmpty(`/proc/${pid}/net/${file}`);
+      if (table === '') return undefined;
+      if ([...parseListeners('tcp', table), ...parseListeners('tcp', table, 'ipv6')].some(isOpen)) return true;
+    }
+    return false;
   }
 
   /** Whether br_netfilter is loaded, so that bridged frames can pass through the packet filter. */
@@ -390,6 +393,10 @@ function fromKernel(read: () => string): Promise<string | undefined> {
   } catch {
     return Promise.resolve(undefined);
   }
+}
+
+async function socketCountIn(pid: number, file: 'sockstat' | 'sockstat6'): Promise<number> {
+  return countTcpSockets((await fromKernel(() => readFileSync(`/proc/${pid}/net/${file}`, 'utf8'))) ?? '');
 }
 
 /** A kernel without IPv6 has no tcp6. */
