@@ -26,6 +26,7 @@ import { benchLongOutage, benchOutages } from './outages.ts';
 import { benchPlacements } from './placements.ts';
 import { benchProgramming } from './programming.ts';
 import { benchReads } from './reads.ts';
+import { benchRecipes } from './recipes.ts';
 import { benchReplicas } from './replicas.ts';
 import { benchRollingUpdate } from './rolling-update.ts';
 import { benchRollouts } from './rollouts.ts';
@@ -64,6 +65,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   network: () => benchNetwork(parseBenchOptions(options)),
   ingress: benchIngress,
   programming: benchProgramming,
+  recipes: () => benchRecipes(options),
   rollouts: () => benchRollouts(parseBenchOptions(options)),
   snapshot: benchSnapshot,
   backups: () => benchBackups(options),
