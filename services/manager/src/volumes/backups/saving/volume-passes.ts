@@ -43,7 +43,7 @@ export function saveLive(group: OperationGroup, volumes: readonly SavedVolume[])
 }
 
 export async function saveDump(volume: SavedVolume): Promise<void> {
-  const { run, name, writer, tagsFor, notes } = volume;
+  const { run, name, writer, tagsFor, notes, latest } = volume;
   const found = policyOf(run.view, name);
   const { dump } = commandsOf(found?.policy);
   if (found === undefined || dump.length === 0) {
@@ -53,10 +53,10 @@ export async function saveDump(volume: SavedVolume): Promise<void> {
   async function* produce(signal: AbortSignal): AsyncGenerator<Buffer> {
     if ((yield* dumpOutput(run, task, dump, signal)) === 'unknown') notes.push(uncheckedDump(run, name));
   }
-  volume.draft = await writer.saveStream(DUMP_FILE, produce, {
-    tags: tagsFor('dump'),
-    onProgress: run.report.bind(run),
-  });
+  // Nothing tells the size of a dump in advance, but the last one is close.
+  const onProgress = (doneBytes: number): void =>
+    run.report(doneBytes, latest?.method === 'dump' ? latest.sizeBytes : 0);
+  volume.draft = await writer.saveStream(DUMP_FILE, produce, { tags: tagsFor('dump'), onProgress });
 }
 
 function uncheckedDump({ operation: { stack } }: OperationRun, volume: string): string {
