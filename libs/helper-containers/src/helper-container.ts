@@ -39,8 +39,7 @@ export interface HelperExit {
 }
 
 export interface Helper {
-  /** Of its container. */
-  readonly id: string;
+  readonly containerId: string;
   readonly stdin: Writable;
   /** It must be read, or the helper blocks. It ends when `exited` settles, at the latest. */
   readonly stdout: Readable;
@@ -111,7 +110,7 @@ export async function startHelper(engine: HelperEngine, spec: HelperSpec, option
       .finally(() => clearTimeout(timer));
     // The caller may be busy with the streams when it rejects.
     exited.catch(() => undefined);
-    return { id: mustExist(id, "the helper's container"), stdin: socket, stdout, exited };
+    return { containerId: mustExist(id, 'a created container'), stdin: socket, stdout, exited };
   } catch (error) {
     return abandon(error);
   }

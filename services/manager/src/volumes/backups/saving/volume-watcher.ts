@@ -26,7 +26,7 @@ async function start(run: OperationRun, names: readonly string[]): Promise<Volum
   const { sourceNodeId } = run.operation;
   const mountsAt = (path: string, readOnly: boolean) =>
     names.map((name, index) => ({ name, target: `${path}/${index}`, readOnly }));
-  const { id, stdin, stdout, exited } = await run.startHelper(sourceNodeId, {
+  const { containerId, stdin, stdout, exited } = await run.startHelper(sourceNodeId, {
     role: 'watch',
     command: ['sh', '-c', WATCHER_SCRIPT, 'watch', ...Object.values(PATHS)],
     volumes: [...mountsAt(PATHS.volumes, true), ...mountsAt(PATHS.writable, false)],
@@ -37,7 +37,7 @@ async function start(run: OperationRun, names: readonly string[]): Promise<Volum
   });
   const lines = createInterface({ input: stdout })[Symbol.asyncIterator]();
   const node = run.node(sourceNodeId);
-  const copies = await node.sourceOfMount(id, PATHS.copies);
+  const copies = await node.sourceOfMount(containerId, PATHS.copies);
   const requests = new Permits(1);
   const exchange = async (request: string): Promise<readonly string[]> => {
     stdin.write(`${request}\n`);
