@@ -2,12 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
+import { RpcChannel } from '@skep/adapter-grpc';
+import type { VolumeOperationsMethods } from '@skep/contracts';
 import { buildTestImage, type ClusterNode, eventually, mustRunCommand } from '@skep/testing';
 import { BenchCluster } from './bench-cluster.ts';
 import { measureUsage } from './process-usage.ts';
 
 const FILES_PER_MEGABYTE = 10;
-const FILE_BYTES = 100_000;
 const FILES_PER_DIRECTORY = 200;
 const COPY_TIMEOUT_MS = 30 * 60_000;
 const RSYNC_PORT = 8730;
@@ -18,12 +19,11 @@ while :; do read now _ < /proc/uptime; echo $now >> /data/ticks; usleep 100000; 
 
 /** `swarmctl volume move` beside plain rsync between the same two hosts. */
 export async function benchVolumeMove(words: readonly string[]): Promise<void> {
-  const { values } = parseArgs({ args: [...words], options: { megabytes: { type: 'string', default: '2000' } } });
-  const fileCount = Number(values.megabytes) * FILES_PER_MEGABYTE;
-  if (!Number.isInteger(fileCount) || fileCount < 1 || fileCount > 1_000_000) {
-    throw new Error(`Invalid value "${values.megabytes}" for --megabytes. Use a number from 1 to 100000.`);
-  }
-  console.log(`\nVolume move: ${values.megabytes} MB of random bytes in ${fileCount} files`);
+  const options = { megabytes: { type: 'string', default: '2000' }, files: { type: 'string' } } as const;
+  const { values } = parseArgs({ args: [...words], options });
+  const megabytes = parseCount('megabytes', values.megabytes, 100_000);
+  const fileCount = parseCount('files', values.files ?? String(megabytes * FILES_PER_MEGABYTE), 1_000_000);
+  console.log(`\nVolume move: ${megabytes} MB of random bytes in ${fileCount} files`);
   const image = await buildTestImage();
   const cluster = await BenchCluster.create({ name: 'bench-move', managerCount: 1, workerCount: 2, images: [image] });
   try {
@@ -31,19 +31,15 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
     const [task] = await cluster.createService('writer', 1, [...mount, image.reference, 'sh', '-c', WRITER]);
     const target = cluster.lab.workers.find((node) => node !== task?.node);
     if (task === undefined || target === undefined) throw new Error('the service has no task');
-    await fill(await dataPathOf(task.node), fileCount);
+    await fill(await dataPathOf(task.node), fileCount, Math.ceil((megabytes * 1e6) / fileCount));
     const plain = await timePlainRsync(task.node, target);
     const pids = [...cluster.lab.managers, task.node, target].map(({ process }) => process.pid);
-    const { tookMs, usages } = await measureUsage(pids, async () => {
-      await cluster.lab.mustSwarmctl(['volume', 'move', '--detach', 'data', target.name]);
-      const wait = (): Promise<string> => cluster.lab.mustSwarmctl(['volume', 'wait', '--quiet', 'data']);
-      // The lab ends a single command after four minutes.
-      await eventually(wait, { timeoutMs: COPY_TIMEOUT_MS, what: 'the volume has moved' });
-    });
+    const { result: phases, tookMs, usages } = await measureUsage(pids, () => timeMove(cluster, target));
     const seconds = (ms: number): string => `${(ms / 1000).toFixed(1).padStart(6)} s`;
     console.log(`  plain rsync            ${seconds(plain.copiedMs)}`);
     console.log(`  plain rsync and sync   ${seconds(plain.flushedMs)}`);
     console.log(`  volume move            ${seconds(tookMs)}   ratio ${(tookMs / plain.flushedMs).toFixed(2)}`);
+    for (const [phase, ms] of phases) console.log(`    ${phase.padEnd(20)} ${seconds(ms)}`);
     console.log(`  downtime               ${seconds(longestGapMs(`${await dataPathOf(target)}/ticks`))}`);
     for (const [index, role] of ['leader', 'source worker', 'target worker'].entries()) {
       const { cpuMs = 0, extraBytes = 0 } = usages[index] ?? {};
@@ -55,15 +51,44 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
   }
 }
 
+function parseCount(flag: string, text: string, countMax: number): number {
+  const count = Number(text);
+  if (Number.isInteger(count) && count >= 1 && count <= countMax) return count;
+  throw new Error(`Invalid value "${text}" for --${flag}. Use a number from 1 to ${countMax}.`);
+}
+
+/** Moves the volume, and returns the time that each phase took. */
+async function timeMove({ lab }: BenchCluster, target: ClusterNode): Promise<ReadonlyMap<string, number>> {
+  const phases = new Map<string, number>();
+  let [phase, sinceMs] = ['waiting', performance.now()];
+  await lab.mustSwarmctl(['volume', 'move', '--detach', 'data', target.name]);
+  const channel = new RpcChannel({ address: `unix://${lab.node('m1').socketPath}` });
+  try {
+    const updates = channel
+      .client<VolumeOperationsMethods>('VolumeOperations')
+      .watchVolumeOperation({ name: 'data', operationId: '' }, { signal: AbortSignal.timeout(COPY_TIMEOUT_MS) });
+    for await (const { operation } of updates) {
+      const nowMs = performance.now();
+      phases.set(phase, (phases.get(phase) ?? 0) + nowMs - sinceMs);
+      [phase, sinceMs] = [operation.phase, nowMs];
+      if (operation.state === 'succeeded') return phases;
+      if (operation.state !== 'running') throw new Error(`the move has failed: ${operation.error}`);
+    }
+    throw new Error('the move has not ended');
+  } finally {
+    channel.close();
+  }
+}
+
 async function dataPathOf({ host }: ClusterNode): Promise<string> {
   return (await host.engine.json<{ Mountpoint: string }>('GET', '/volumes/data')).Mountpoint;
 }
 
-async function fill(path: string, fileCount: number): Promise<void> {
+async function fill(path: string, fileCount: number, fileBytes: number): Promise<void> {
   for (let index = 0; index < fileCount; index += 1) {
     const directory = `${path}/${Math.floor(index / FILES_PER_DIRECTORY)}`;
     mkdirSync(directory, { recursive: true });
-    writeFileSync(`${directory}/${index}`, randomBytes(FILE_BYTES));
+    writeFileSync(`${directory}/${index}`, randomBytes(fileBytes));
   }
   await mustRunCommand(['sync', '-f', path], { timeoutMs: COPY_TIMEOUT_MS });
 }
