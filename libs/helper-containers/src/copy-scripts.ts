@@ -1,7 +1,7 @@
 // The parts of helpers' scripts that every copy of a volume's data has in common.
 
 /** Covers file systems that keep whole seconds, and the kernel's coarse clock. */
-const MARK_MARGIN_S = 2;
+export const MARK_MARGIN_S = 2;
 /** A copy leaves a fiftieth of the disk free, but at most this much. */
 const RESERVE_BYTES_MAX = 256 * 1024 ** 2;
 
@@ -19,9 +19,6 @@ export const ATTRIBUTE_OPTIONS: readonly string[] = [
   '--filter=-x security.selinux',
   '--filter=-x system.*',
 ];
-
-/** rsync's exit codes when files change or vanish while they are read. */
-export const PARTIAL_CODES: readonly number[] = [23, 24];
 
 /**
  * A mark is a time on the source's clock, after which every write changes the file's ctime. The source must be flushed

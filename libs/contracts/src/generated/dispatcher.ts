@@ -614,7 +614,22 @@ export type NodeInquiry =
   | ({ readonly kind: 'find-image' } & FindImage)
   | ({ readonly kind: 'open-tunnel' } & OpenTunnel)
   | ({ readonly kind: 'volume-order' } & VolumeOrder)
-  | ({ readonly kind: 'probe-routes' } & ProbeRoutes);
+  | ({ readonly kind: 'probe-routes' } & ProbeRoutes)
+  | ({ readonly kind: 'link-helper' } & LinkHelper);
+
+/**
+ * Connects a helper container to one on another node, over TLS inside the routing mesh. One node listens and answers
+ * at once. The other is asked next, and answers when it is connected. Only for nodes that report `links_helpers`.
+ */
+export interface LinkHelper {
+  readonly containerId: string;
+  /** The same for both nodes, as is the key. */
+  readonly linkId: string;
+  /** 32 random bytes in base64, for one connection. */
+  readonly key: string;
+  /** The node to connect to. Unset: this node listens. */
+  readonly listenerNodeId?: string;
+}
 
 /**
  * Sends one GET for each route through the node's proxy, past its allowlist, password and maintenance. The proxy

@@ -375,6 +375,7 @@ export type {
   ImageComparison,
   KnownVolume,
   KnownVolumes,
+  LinkHelper,
   LostNodes,
   ManagerProbe,
   ManagersChanged,

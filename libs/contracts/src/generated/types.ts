@@ -440,6 +440,8 @@ export interface NodeDescription {
   readonly bootId?: string;
   /** Whether /run/reboot-required exists. */
   readonly rebootRequired?: boolean;
+  /** Whether its worker knows LinkHelper. */
+  readonly linksHelpers?: boolean;
   readonly encryptionProgress?: EncryptionProgress;
   /** Why the manager process on its machine does not serve, with the remedy. Unset if it has left no reason. */
   readonly managerProblem?: string;

@@ -88,7 +88,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     leading.trafficMonitor.hold(new TrafficMonitor({ store, clock, traffic, routeChecks })),
     new VolumeController({ ...dependencies, ask, observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
-    ...createMoveComponents(volumeData),
+    ...createMoveComponents(volumeData, ask),
     ...createBackupComponents({ ...volumeData, captureState: () => store.captureState() }, (upkeep) =>
       leading.repositoryUpkeep.hold(upkeep),
     ),

@@ -14,7 +14,7 @@ import { HostPlane } from './host/host-plane.ts';
 import { bindHostPorts, describeHostPortConflict } from './mesh/host-port-holders.ts';
 import type { PortConflict } from './mesh/published-ports.ts';
 import { createRelays, type RelaysByFamily } from './mesh/relays-by-family.ts';
-import { engineNetworkOf } from './model/data-plane-names.ts';
+import { engineNetworkOf, HELPER_LINK_PORT, meshAddress } from './model/data-plane-names.ts';
 import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
 import type { DriftKind } from './model/drift.ts';
 import type { HostPortPlan } from './model/host-ports.ts';
@@ -172,6 +172,14 @@ export class KernelNetworkAgent implements NetworkAgent {
       (network) => network.networkId === networkId && network.attachable,
     );
     return found === undefined ? undefined : engineNetworkOf(found);
+  }
+
+  /** Where a node, by default this one, listens for links between helpers. Undefined if it is not in the mesh. */
+  linkAddressOf(nodeId?: string): { readonly host: string; readonly port: number } | undefined {
+    const state = this.reconciler.applied;
+    const node = nodeId === undefined ? state : state?.peers.find((peer) => peer.nodeId === nodeId);
+    if (state === undefined || node === undefined || node.meshIndex === 0) return undefined;
+    return { host: meshAddress(node.meshIndex, this.parts.ranges), port: HELPER_LINK_PORT };
   }
 
   /** Starts a rotation of the node's WireGuard key. Throws if that is not possible now. */

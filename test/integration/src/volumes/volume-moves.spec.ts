@@ -2,12 +2,14 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { RpcChannel } from '@skep/adapter-grpc';
 import type { LocalVolume, VolumeOperationsMethods, WatchVolumeOperationResponse } from '@skep/contracts';
 import { type ClusterNode, eventually, mustRunCommand } from '@skep/testing';
-import { beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectIntact, expectNoneLost } from '../losses.ts';
 
 const fixture = clusterForFile('it-moves', { managers: 1, workers: 2 });
 const VOLUMES = ['data', 'wal'];
+const AFTER_4_MB = 'quota over 4 mbytes';
+const RELAYED = 'The data went through the leader';
 
 /** When it is stopped, it changes a file but neither its size nor its time, as a memory-mapped write can. */
 const SERVICE = `trap 'printf %-20s $(hostname) > /data/last; touch -t 202001010000 /data/last; exit 0' TERM
@@ -84,10 +86,13 @@ async function moveDisturbed(
   return waiting;
 }
 
-async function reboot(node: ClusterNode): Promise<void> {
-  await node.host.crash();
-  await node.host.startEngine();
-  await node.start();
+const runOn = ({ host }: ClusterNode, script: string) => mustRunCommand([...host.enterCommand, 'sh', '-ec', script]);
+
+/** Drops the packets that match, of those that the node gets from a copy's sender. Returns the way to undo that. */
+async function dropFromSenders(node: ClusterNode, match: string) {
+  const chain = `type filter hook input priority 0; tcp sport 7788 ${match} drop;`;
+  await runOn(node, `echo 'table ip stall { chain input { ${chain} }; }' | nft -f -`);
+  return async () => void (await runOn(node, 'nft delete table ip stall'));
 }
 
 beforeAll(async () => {
@@ -107,9 +112,16 @@ beforeAll(async () => {
 
 it('moves the volumes of a service together, with every attribute and the last write', async () => {
   const [source, target] = await places();
+  // As with ufw's defaults, and only the documented ports open.
+  const answers = 'INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT';
+  for (const node of [source, target]) {
+    await runOn(node, `iptables -A ${answers}; iptables -A INPUT -i lo -j ACCEPT; iptables -P INPUT DROP`);
+    onTestFinished(async () => void (await runOn(node, 'iptables -P INPUT ACCEPT')));
+  }
   const { code, stdout, stderr } = await fixture.cluster.swarmctl(['volume', 'move', 'wal', target.name]);
   expect({ code, stdout }, stderr).toEqual({ code: 0, stdout: 'data\nwal\n' });
   expect(stderr).toContain(`The old copy stays on node ${source.name}.`);
+  expect(stderr).not.toContain(RELAYED);
   await expectMoved(source, target);
   expect(await describeCopy(target, 'data')).toMatch(/trusted\.size[^]*user\.colour[^]*drwxr-s--- +7\/8/);
   const last = readFileSync(`${dataPath(target, 'data')}/last`, 'utf8');
@@ -137,12 +149,32 @@ it('drains a node with its volumes, and keeps the stale copy that they replace',
 
 it('continues when the source node crashes during the first copy', async () => {
   const [source, target] = await places();
-  const { code, stderr } = await moveDisturbed(
-    target,
-    ({ doneBytes }) => doneBytes > 0,
-    () => reboot(source),
-  );
+  const release = await dropFromSenders(target, AFTER_4_MB);
+  const reboot = async () => {
+    await source.host.crash();
+    await release();
+    await source.host.startEngine();
+    await source.start();
+  };
+  const isStuck = ({ doneBytes, totalBytes }) => doneBytes > 0 && doneBytes < totalBytes;
+  const { code, stderr } = await moveDisturbed(target, isStuck, reboot);
   expect(code, stderr).toBe(0);
+  await expectMoved(source, target);
+});
+
+it('goes through the leader when the link between the nodes breaks for good', { tags: 'release' }, async () => {
+  const [source, target] = await places();
+  onTestFinished(await dropFromSenders(target, AFTER_4_MB));
+  const { code, stderr } = await fixture.cluster.swarmctl(['volume', 'move', 'data', target.name]);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining(RELAYED) });
+  await expectMoved(source, target);
+});
+
+it('goes through the leader if the mesh loses large packets', { tags: 'release' }, async () => {
+  const [source, target] = await places();
+  onTestFinished(await dropFromSenders(target, 'meta length > 1400'));
+  const { code, stderr } = await fixture.cluster.swarmctl(['volume', 'move', 'data', target.name]);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining(RELAYED) });
   await expectMoved(source, target);
 });
 

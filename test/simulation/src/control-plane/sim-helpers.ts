@@ -118,6 +118,8 @@ export class HelperContainer {
     if ((await this.readLine()) === undefined) return EXIT_CODES.noPreamble;
     // The disk never runs full.
     if (role === 'room-guard') return new Promise(() => undefined);
+    // No simulated node offers links, so the next line says that the leader relays the bytes.
+    if (/^(send|receive)-/.test(role) && (await this.readLine()) === undefined) return EXIT_CODES.brokenStream;
     if (role.startsWith('receive-')) return this.receive();
     if (role.startsWith('keep-')) await this.readLine();
     else if (role.startsWith('send-')) await this.send();
@@ -139,7 +141,7 @@ export class HelperContainer {
     const texts = JSON.parse(line) as readonly string[];
     for (const [index, { name }] of this.volumes.entries()) {
       await this.step();
-      if (!this.command.includes('--dry-run')) volumes.set(name, texts[index]);
+      if (!this.name.endsWith('-compare')) volumes.set(name, texts[index]);
       else if (volumes.get(name) !== texts[index]) this.print(STDERR, `skep-differs ${name}\n`);
     }
     return 0;

@@ -1,6 +1,12 @@
 import { commentsIn, deletionsFor, type ChainRule } from '@skep/adapter-iproute';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
-import { BRIDGE_PREFIX, CHAIN_RULE_PREFIX, MESH_DEVICE, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
+import {
+  BRIDGE_PREFIX,
+  CHAIN_RULE_PREFIX,
+  HELPER_LINK_PORT,
+  MESH_DEVICE,
+  WIREGUARD_PREFIX,
+} from '../model/data-plane-names.ts';
 import type { Gateway } from '../model/gateways.ts';
 
 /** The comment prefix of Skep's rules in INPUT and FORWARD. A diagnosis uses another prefix for its rules. */
@@ -131,8 +137,8 @@ function fallbackRules(needs: FirewallNeeds): ChainRule[] {
 }
 
 /**
- * Rules for traffic to the node itself: tunnel packets, answers to its probes, DNS queries, and connections to relays
- * and the proxy.
+ * Rules for traffic to the node itself: tunnel packets, answers to its probes, DNS queries, and connections to relays,
+ * helpers and the proxy.
  */
 function inputRules(needs: FirewallNeeds): ChainRule[] {
   const { gateways, overlayBridges, vxlanPort, wireguardPorts = [], routing, isIpv6 } = needs;
@@ -147,6 +153,7 @@ function inputRules(needs: FirewallNeeds): ChainRule[] {
   const proxy = proxyPorts.map((port) => accept(`proxy-${port}`, '-p', 'tcp', '-m', 'tcp', '--dport', String(port)));
   if (isIpv6) return [...relays, ...proxy];
   const toHostTasks = ['-d', '127.0.0.1/32', '-i', MESH_DEVICE, '-m', 'conntrack', '--ctstate', 'DNAT'];
+  const toLinks = ['-i', MESH_DEVICE, '-p', 'tcp', '-m', 'tcp', '--dport', String(HELPER_LINK_PORT)];
   const names = (bridge: string, label: string): ChainRule[] =>
     ['udp', 'tcp'].map((protocol) =>
       accept(`names-${protocol}-${label}`, '-i', bridge, '-p', protocol, '-m', protocol, '--dport', DNS_PORT),
@@ -156,7 +163,7 @@ function inputRules(needs: FirewallNeeds): ChainRule[] {
   return [
     ...(vxlanPort === 0 ? [] : [accept('tunnels', '-p', 'udp', '-m', 'udp', '--dport', String(vxlanPort))]),
     ...wireguardPorts.map((port) => accept(`wireguard-${port}`, '-p', 'udp', '-m', 'udp', '--dport', String(port))),
-    ...(needs.hasMesh ? [answers(MESH_DEVICE, 'mesh')] : []),
+    ...(needs.hasMesh ? [answers(MESH_DEVICE, 'mesh'), accept('links', ...toLinks)] : []),
     ...(wireguardPorts.length === 0 ? [] : [answers(`${WIREGUARD_PREFIX}+`, 'encrypted')]),
     ...gateways.flatMap(({ bridge }) => names(bridge, bridge)),
     ...(overlayBridges.length === 0 ? [] : names(`${BRIDGE_PREFIX}+`, 'overlays')),

@@ -127,6 +127,9 @@ export function wireguardPort(vxlanPort: number, slot: KeySlot): number {
 /** The UDP port, inside the tunnels, of the periodic probes: that of the discard service. Nothing listens on it. */
 export const PATH_PROBE_PORT = 9;
 
+/** The TCP port, inside the mesh, on which a node awaits the other node of a volume's copy. */
+export const HELPER_LINK_PORT = 7788;
+
 /** The content of a probe's datagram. It has four bytes, so that a rule can match it as one word. */
 export const PROBE_PAYLOAD = 'skep';
 

@@ -12,6 +12,7 @@ import type { ContainerEngine } from '@skep/ports';
 import type { NodeRequestSink } from '../../cluster/session/session-ports.ts';
 import type { NodeProxy } from '../../proxy/proxy-plan.ts';
 import type { VolumeMounts } from '../../volumes/cluster-volumes/volume-mounts.ts';
+import type { HelperLinks } from '../../volumes/local-volumes/helper-links.ts';
 
 export interface NodeRequestHandlerDependencies {
   readonly engine: ContainerEngine;
@@ -22,6 +23,7 @@ export interface NodeRequestHandlerDependencies {
   readonly probe: (request: ProbeNetwork, signal: AbortSignal) => Promise<NetworkProbeReport>;
   readonly findImage: (request: FindImage, signal: AbortSignal) => Promise<ResolveImageResponse>;
   readonly openTunnel: (request: OpenTunnel, signal: AbortSignal) => Promise<void>;
+  readonly links: Pick<HelperLinks, 'open'>;
   readonly volumes: Pick<VolumeMounts, 'execute'>;
   readonly proxy: Pick<NodeProxy, 'probe'>;
 }
@@ -58,6 +60,9 @@ export class NodeRequestHandler implements NodeRequestSink {
       }
       case 'open-tunnel':
         await this.parts.openTunnel(inquiry, signal);
+        return { error: '' };
+      case 'link-helper':
+        await this.parts.links.open(inquiry, signal);
         return { error: '' };
       case 'volume-order':
         return { error: '', volumeOrder: await this.parts.volumes.execute(inquiry, signal) };

@@ -39,6 +39,7 @@ export function machineDescriber(parts: {
       skepVersion: VERSION,
       bootId,
       rebootRequired: existsSync(REBOOT_REQUIRED_PATH),
+      linksHelpers: true,
       encryptionProgress: network.encryptionProgress,
       proxy: {
         problem: '',

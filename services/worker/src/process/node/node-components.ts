@@ -30,6 +30,7 @@ import { AssignmentFile } from '../../tasks/assignment-file.ts';
 import { hasContainerProcess, signalContainerProcess } from '../../tasks/container-process.ts';
 import { ContactFile } from '../../tasks/fencing/contact-file.ts';
 import { TaskObserver } from '../../tasks/task-observer.ts';
+import { HelperLinks } from '../../volumes/local-volumes/helper-links.ts';
 import { LocalEngine } from '../../volumes/projects/local-engine.ts';
 import { ProjectMounts } from '../../volumes/projects/project-mounts.ts';
 import { createNodeAgent, type NodeAgent } from '../agent/node-agent.ts';
@@ -97,6 +98,11 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
     onChanged: () => descriptionChanged.raise(),
   });
   const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, projects, dockerSocketPath });
+  const links = new HelperLinks({
+    engine,
+    addressOf: (id) => network.linkAddressOf(id),
+    rootOf: (pid) => `/proc/${pid}/root`,
+  });
   const dockerSocket = createDockerSocket(context, network);
   const files = createTaskFiles(context, nodeId);
   const apiSockets = createApiSockets(context, files, dialled);
@@ -151,6 +157,7 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
         resolveImage({ ...request, socketPath: settings.dockerSocketPath, signal: within }),
       openTunnel: (request, within) =>
         tunnels.open({ ...request, managerAddress: dial(request.managerAddress) }, within),
+      links,
       volumes,
       proxy,
     }),
@@ -213,7 +220,7 @@ export async function createNodeComponents(context: NodeContext, signal: AbortSi
   const observer = new TaskObserver({ tasks, clock, logger });
   agent.reporter.onStatus = () => observer.wake();
   return {
-    runnables: [...parts, paths, volumeWatch, transfers, projects, observer],
+    runnables: [...parts, paths, volumeWatch, transfers, links, projects, observer],
     stops: agent.stops,
     problems: () => problemsOf(agent, health),
     advertiseAddress,

@@ -1,4 +1,5 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import type { CopyPass, CopyResult } from '@skep/helper-containers';
 import { measureVolumes, withFreeSpace } from '../checks/free-space.ts';
 import { secureImages } from '../checks/service-images.ts';
 import { identifyCopies } from '../copies/identify.ts';
@@ -13,8 +14,6 @@ import { createStaging } from '../operations/staging.ts';
 import { takeStopTurn } from '../operations/stop-turn.ts';
 import { awaitStopped, checkStoppable } from '../operations/volume-users.ts';
 import { configuredRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
-import type { Pass } from './rsync-commands.ts';
-import type { PassResult } from './rsync-pass.ts';
 
 /** A live pass that took longer than this is followed by another, so that little is left for the final one. */
 export const SHORT_PASS_MS = 10_000;
@@ -23,7 +22,7 @@ export const LIVE_PASSES_MAX = 3;
 /** Moves volumes with rsync. */
 export class MoveRunner implements OperationRunner {
   readonly kind = 'move';
-  private readonly runPass: (run: OperationRun, pass: Pass) => Promise<PassResult>;
+  private readonly runPass: (run: OperationRun, pass: CopyPass) => Promise<CopyResult>;
 
   constructor(runPass: MoveRunner['runPass']) {
     this.runPass = runPass;
@@ -60,24 +59,18 @@ export class MoveRunner implements OperationRunner {
     const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
     await withFreeSpace(run, neededBytes, async () => {
       await run.save({ phase: 'copying', parameters: MOVE_STATE.write({ labels }) });
-      await this.copyLive(run, isStagingEmpty);
+      await this.copyLive(run);
     });
     await run.save({ phase: 'stopping' });
   }
 
-  private async copyLive(run: OperationRun, isFirst: boolean): Promise<void> {
+  private async copyLive(run: OperationRun): Promise<void> {
     const { clock } = run.context;
-    let isStagingEmpty = isFirst;
     for (let passes = 0; passes < LIVE_PASSES_MAX; passes += 1) {
       if (passes === 1) await run.save({ phase: 'catching-up' });
       const startedAtMs = clock.monotonicMs();
-      const { mark = 0 } = await this.runPass(run, { kind: 'tree', mode: 'live', measures: isStagingEmpty });
-      // Files that were staged earlier may differ although their size and time are the same.
-      const contents = { kind: 'contents', mode: 'live', since: markOf(run) } as const;
-      if (isStagingEmpty || (await this.runPass(run, contents)).isComplete) {
-        await run.save({ parameters: MOVE_STATE.write({ mark }) });
-      }
-      isStagingEmpty = false;
+      const { mark } = await this.runPass(run, { mode: 'live', since: markOf(run) });
+      await run.save({ parameters: MOVE_STATE.write({ mark }) });
       if (clock.monotonicMs() - startedAtMs <= SHORT_PASS_MS) break;
     }
   }
@@ -93,12 +86,12 @@ export class MoveRunner implements OperationRunner {
     await awaitStopped(run, 'refuse');
     refuseChangedCluster(run);
     await run.save({ phase: 'final-copy' });
-    await this.runPass(run, { kind: 'tree', mode: 'final' });
+    const since = markOf(run);
+    await this.runPass(run, { mode: 'final', since });
     await run.save({ phase: 'verifying' });
-    if ((await this.findDifference(run)) === undefined) return;
-    await this.runPass(run, { kind: 'contents', mode: 'final', since: markOf(run) });
-    await this.runPass(run, { kind: 'tree', mode: 'final' });
-    const difference = await this.findDifference(run);
+    if ((await this.runPass(run, { mode: 'compare', since })).difference === undefined) return;
+    await this.runPass(run, { mode: 'final', since });
+    const { difference } = await this.runPass(run, { mode: 'compare', since });
     if (difference === undefined) return;
     throw new OperationFailure(
       `The copy still differs from the volume after it was repeated (${difference}). Check that no process on node ` +
@@ -106,23 +99,13 @@ export class MoveRunner implements OperationRunner {
         'kind of file system.',
     );
   }
-
-  /** Compares the attributes of every file, and the contents of those that changed during the move. */
-  private async findDifference(run: OperationRun): Promise<string | undefined> {
-    const comparisons = [
-      this.runPass(run, { kind: 'tree', mode: 'compare' }),
-      this.runPass(run, { kind: 'contents', mode: 'compare', since: markOf(run) }),
-    ];
-    await Promise.allSettled(comparisons);
-    return (await Promise.all(comparisons)).find(({ difference }) => difference !== undefined)?.difference;
-  }
 }
 
-/** Without a mark, as after an interrupted first pass, every file counts as changed. */
 function stagedOf(volume: string, { operation }: OperationRun): StagedVolume {
   return { labels: MOVE_STATE.read(operation).labels[operation.volumes.indexOf(volume)] ?? {} };
 }
 
+/** Without a mark, as after an interrupted first pass, every file counts as changed. */
 function markOf({ operation }: OperationRun): number {
   return MOVE_STATE.read(operation).mark;
 }

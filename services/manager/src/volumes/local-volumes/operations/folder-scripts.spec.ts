@@ -17,8 +17,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { exclusionOf } from '@skep/helper-containers';
 import { FOLDER_SCRIPTS } from './folder-scripts.ts';
 
-const FORMER = { rows: 'now', later: 'new' };
-const STAGED = { rows: 'old', 'sub/gone': 'back' };
+const FORMER = { rows: 'now', 'two\nlines': 'now', later: 'new' };
+const STAGED = { rows: 'old', 'two\nlines': 'old', 'sub/gone': 'back' };
 
 let root;
 beforeEach(() => {
@@ -45,17 +45,23 @@ function filesOf(folder) {
   return Object.fromEntries(paths.map((path) => [relative(`${root}/${folder}`, path), readFileSync(path, 'utf8')]));
 }
 
-/** In run `crashAt` of rsync, the shell exits and leaves a partial copy. In run `failAt`, rsync only fails. */
+/**
+ * In run `crashAt` of rsync, the shell exits and leaves a partial copy with a temporary file. In run `failAt`, rsync
+ * only fails.
+ */
 function run(role, { crashAt = 0, failAt = 0, spared = [] } = {}) {
   const prelude = `count=0; sync() { :; }
     rsync() {
       count=$((count + 1)); [ $count != ${failAt} ] || return 11
       [ $count = ${crashAt} ] || { command rsync "$@"; return; }
-      command rsync --exclude=rows "$@"; exit 9
+      command rsync --exclude=rows "$@"; for last; do :; done; echo half >"$last/.rows.Ab12Cd"; exit 9
     }`;
   const names = ['db', 'staging', role === 'rescue' ? 'rescued' : 'aside'];
   const args = [root, ...names, `${root}/host`, ...spared.map(exclusionOf)];
-  return spawnSync('sh', ['-c', prelude + FOLDER_SCRIPTS[role], role, ...args], { encoding: 'utf8' });
+  return spawnSync('sh', ['-c', prelude + FOLDER_SCRIPTS[role], role, ...args], {
+    encoding: 'utf8',
+    env: { ...process.env, TMPDIR: root },
+  });
 }
 
 describe("the swap of a host folder's files", () => {

@@ -1,5 +1,5 @@
 // The swap for a host folder. It may be a mount point or lie on another disk, so its files are copied.
-import { ATTRIBUTE_OPTIONS } from '@skep/helper-containers';
+import { COPY_FUNCTIONS } from '@skep/helper-containers';
 import type { SwapScripts } from './swap-scripts.ts';
 
 /**
@@ -9,12 +9,12 @@ import type { SwapScripts } from './swap-scripts.ts';
  * Without one, it has its former data. With `mixed`, it is being overwritten, and both sets of data are in volumes.
  * With `installed`, it has the staged data.
  */
-const PRELUDE = `
+const PRELUDE = `${COPY_FUNCTIONS}
 set -e
 cd "$1"
-staging=./$3 name=$4 kept=./$4/_data/ folder=$5/
+staging=./\${3:?} name=$4 kept=./\${4:?}/_data folder=\${5:?}
 shift 5
-copy() { rsync '${ATTRIBUTE_OPTIONS.join("' '")}' --checksum --delete-before "$@" >&2 && sync -f "$2"; }
+copy() { from=$1 to=$2; shift 2; copy_folder "$from" "$to" 0 --delete-before "$@" >&2 && sync -f "$to"; }
 is() { [ -e "$staging/$1" ]; }
 become() { mv "$staging/$1" "$staging/$2"; sync "$staging"; }`;
 
@@ -27,7 +27,7 @@ if ! is mixed && ! is installed; then
   sync "$staging"
 fi
 if is mixed; then
-  copy "$staging/_data/" "$folder" "$@"
+  copy "$staging/_data" "$folder" "$@"
   become mixed installed
 fi
 if [ -n "$(ls -A "$kept")" ]; then echo "$name"; fi`,
@@ -35,13 +35,14 @@ if [ -n "$(ls -A "$kept")" ]; then echo "$name"; fi`,
   // rsync needs room for two versions of a file. A disk that has run full still has room for the former data alone.
   uninstall: `${PRELUDE}
 if is installed; then
-  copy "$folder" "$staging/_data/" "$@"
+  copy "$folder" "$staging/_data" "$@"
   become installed mixed
 fi
 if is mixed; then
   if ! copy "$kept" "$folder" "$@"; then
     [ -d "$kept" ]
-    rsync --recursive --delete "$(mktemp -d)/" "$folder" "$@" >&2
+    empty=$(mktemp -d)
+    rsync --recursive --delete "$empty/" "$folder/" "$@" >&2
     copy "$kept" "$folder" "$@"
   fi
   rm "$staging/mixed"
@@ -49,7 +50,7 @@ if is mixed; then
 fi`,
 
   'find-changes': `${PRELUDE}
-if is installed; then find "$folder" -newercc "$staging" -print -quit; fi`,
+if is installed; then find "$folder/" -newercc "$staging" -print -quit; fi`,
 
   rescue: `${PRELUDE}
 if is installed; then
