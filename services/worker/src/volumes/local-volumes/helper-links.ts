@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { connect, createServer, type Server, type TLSSocket } from 'node:tls';
+import { connect, createServer, type PSKCallbackNegotation, type Server, type TLSSocket } from 'node:tls';
 import type { LinkHelper } from '@skep/contracts';
 import { OPERATION_LABEL } from '@skep/objects';
 import { type ContainerEngine, type Runnable, timeoutSignal } from '@skep/ports';
-import { HelperPipes } from './helper-pipes.ts';
+import { HelperPipes, readingInto, type Sink } from './helper-pipes.ts';
 
 /** Shorter than the leader's wait for the answer, so that it learns the reason. */
 const CONNECT_DEADLINE_MS = 4_000;
@@ -73,7 +73,7 @@ export class HelperLinks implements Runnable {
     const pipes = new HelperPipes(rootOf(container.pid));
     try {
       if (listenerNodeId === undefined) await this.offer(address, linkId, key, pipes);
-      else this.join(await dial(address, linkId, key, signal), pipes);
+      else this.join(await dial(address, { identity: linkId, psk: key }, pipes, signal), pipes);
     } catch (error) {
       this.withdraw(linkId);
       pipes.close();
@@ -109,8 +109,10 @@ export class HelperLinks implements Runnable {
   }
 
   private async accept(socket: TLSSocket, pipes: HelperPipes): Promise<void> {
+    const { sink, greeted } = afterGreeting(pipes.write);
+    socket.on('data', (data: Buffer) => sink(data) || socket.pause()).on('error', () => undefined);
     try {
-      await readGreeting(socket, timeoutSignal(CONNECT_DEADLINE_MS));
+      await greeted(socket, timeoutSignal(CONNECT_DEADLINE_MS));
       socket.write(GREETING);
       this.join(socket, pipes);
     } catch {
@@ -134,27 +136,33 @@ export class HelperLinks implements Runnable {
   private join(socket: TLSSocket, pipes: HelperPipes): void {
     this.sockets.add(socket);
     socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
-    socket.on('error', () => socket.destroy()).once('close', () => this.sockets.delete(socket));
+    socket.once('close', () => this.sockets.delete(socket));
     pipes.join(socket);
   }
 }
 
-async function dial(address: LinkAddress, linkId: string, key: Buffer, signal: AbortSignal): Promise<TLSSocket> {
-  const socket = connect({
+/** The node that connects is the one that receives the data, as only a client's socket can reuse its buffers. */
+async function dial(
+  address: LinkAddress,
+  proof: PSKCallbackNegotation,
+  pipes: HelperPipes,
+  signal: AbortSignal,
+): Promise<TLSSocket> {
+  const { sink, greeted } = afterGreeting(pipes.write);
+  const options = {
     ...address,
     ...TLS_OPTIONS,
-    pskCallback: () => ({ identity: linkId, psk: key }),
+    pskCallback: () => proof,
     // Called only for a server that shows a certificate instead of proving that it has the key.
     checkServerIdentity: () => new Error('the other side does not have the key'),
     rejectUnauthorized: true,
-  });
-  socket.allowHalfOpen = true;
+    allowHalfOpen: true,
+    onread: readingInto(sink),
+  };
+  const socket = connect(options, () => socket.write(GREETING)).on('error', () => undefined);
   const deadline = timeoutSignal(CONNECT_DEADLINE_MS);
   try {
-    const within = AbortSignal.any([signal, deadline]);
-    await once(socket, 'secureConnect', { signal: within });
-    socket.write(GREETING);
-    await readGreeting(socket, within);
+    await greeted(socket, AbortSignal.any([signal, deadline]));
     return socket;
   } catch (cause) {
     socket.destroy();
@@ -162,11 +170,26 @@ async function dial(address: LinkAddress, linkId: string, key: Buffer, signal: A
   }
 }
 
-async function readGreeting(socket: TLSSocket, signal: AbortSignal): Promise<void> {
-  for (;;) {
-    const data = socket.read(GREETING.length) as Buffer | null;
-    if (data?.length === GREETING.length) return;
-    if (data !== null) throw new Error('the connection was closed');
-    await once(socket, 'readable', { signal });
-  }
+/** A sink that passes on what follows the greeting, and a wait for that greeting, which a socket's error ends. */
+function afterGreeting(next: Sink): {
+  readonly sink: Sink;
+  readonly greeted: (socket: Socket, signal: AbortSignal) => Promise<unknown>;
+} {
+  let dueBytes = GREETING.length;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const sink: Sink = (data, done) => {
+    if (dueBytes === 0) return next(data, done);
+    const rest = data.subarray(dueBytes);
+    dueBytes -= data.length - rest.length;
+    if (dueBytes === 0) resolve();
+    return next(rest, done);
+  };
+  const greeted = async (socket: Socket, signal: AbortSignal): Promise<void> => {
+    const settled = new AbortController();
+    const ended = once(socket, 'end', { signal: AbortSignal.any([signal, settled.signal]) }).then(() => {
+      throw new Error('the connection was closed');
+    });
+    await Promise.race([promise, ended]).finally(() => settled.abort());
+  };
+  return { sink, greeted };
 }
