@@ -56,14 +56,14 @@ list_changes ${VOLUMES_PATH} "$2" /tmp/changes || exit
 wc -c </tmp/changes && cat /tmp/changes && IFS= read -r options || exit ${BROKEN_STREAM}
 set -f; exec rsync --server --sender $options`;
 
-/** rsync prints its progress for each file, so only the latest is passed on, a few times a second. */
+/** rsync prints its progress for each file, so only the latest is passed on, twice a second. */
 const RECEIVE = `${COPY_FUNCTIONS}${CONNECT}
 mode=$1 since=$2; shift 2
 read -r size && head -c "$size" >/tmp/changes && [ "$(wc -c </tmp/changes)" = "$size" ] || exit ${BROKEN_STREAM}
 report() { tail -c 200 /tmp/progress | tr '\\r' '\\n' | tail -n +2; true >/tmp/progress; echo; }
 exec 3<&0 4>&1 </dev/null >&2
 if [ $mode = compare ]; then exact_rsync --dry-run '--out-format=${DIFFERENCE_LINE}%i %n' "$@" ${VOLUMES_PATH}/; exit; fi
-while sleep 0.2; do report; done 3<&- 4>&- &
+while sleep 0.5; do report; done 3<&- 4>&- &
 update_copy ${VOLUMES_PATH} "$since" /tmp/changes "$@" >>/tmp/progress; code=$?
 kill $!; report
 [ $mode != live ] || sync -f ${VOLUMES_PATH}/* || exit

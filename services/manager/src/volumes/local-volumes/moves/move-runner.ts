@@ -52,10 +52,14 @@ export class MoveRunner implements OperationRunner {
     const isStagingEmpty = isInPhase(run.operation, 'waiting');
     const labels = await readLabels(run);
     await checkStoppable(run, 'refuse');
-    await identifyCopies(run);
-    await createStaging(run);
-    await secureImages(run, run.operation.targetNodeId);
-    const sizes = isStagingEmpty ? await measureVolumes(run) : [];
+    // Each step waits for a container to start, so they run side by side.
+    const steps = [
+      isStagingEmpty ? measureVolumes(run) : Promise.resolve([]),
+      identifyCopies(run),
+      createStaging(run).then(() => secureImages(run, run.operation.targetNodeId)),
+    ] as const;
+    await Promise.allSettled(steps);
+    const [sizes] = await Promise.all(steps);
     const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
     await withFreeSpace(run, neededBytes, async () => {
       await run.save({ phase: 'copying', parameters: MOVE_STATE.write({ labels }) });
