@@ -62,7 +62,9 @@ mode=$1 since=$2; shift 2
 read -r size && head -c "$size" >/tmp/changes && [ "$(wc -c </tmp/changes)" = "$size" ] || exit ${BROKEN_STREAM}
 report() { tail -c 200 /tmp/progress | tr '\\r' '\\n' | tail -n +2; true >/tmp/progress; echo; }
 exec 3<&0 4>&1 </dev/null >&2
-if [ $mode = compare ]; then exact_rsync --dry-run '--out-format=${DIFFERENCE_LINE}%i %n' "$@" ${VOLUMES_PATH}/; exit; fi
+if [ $mode = compare ]; then
+  exact_rsync --dry-run '--out-format=${DIFFERENCE_LINE}%i %n' "$@" ${VOLUMES_PATH}/; exit
+fi
 while sleep 0.5; do report; done 3<&- 4>&- &
 update_copy ${VOLUMES_PATH} "$since" /tmp/changes "$@" >>/tmp/progress; code=$?
 kill $!; report

@@ -35,7 +35,7 @@ export interface CopyEnd {
 export interface NodeCopy {
   readonly source: CopyEnd;
   readonly target: CopyEnd;
-  /** Connects the `LINK_PIPES` of the two containers. Without it, or if it gives false, this process relays the bytes. */
+  /** Connects the `LINK_PIPES` of the two containers. Without it, or after false, this process relays the bytes. */
   readonly link?: ((senderId: string, receiverId: string) => Promise<boolean>) | undefined;
   /** Called for as long as the copy advances. The total is known in a live pass without a mark, and is otherwise 0. */
   readonly onProgress: (doneBytes: number, totalBytes: number) => void;

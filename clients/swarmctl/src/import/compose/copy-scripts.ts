@@ -1,4 +1,4 @@
-// The scripts of an import's copies. Each has the source at /old, its copy at $new, and rsync's exclusions as arguments.
+// An import's scripts. Each has the source at /old, its copy at $new, and rsync's exclusions as arguments.
 import { COPY_FUNCTIONS, MARK_MARGIN_S, MARKED_CODES, MEASURE_ROOM, NEW_MARK } from '@skep/helper-containers';
 import { FILL_RECORD_NAME } from '@skep/objects';
 

@@ -1,6 +1,6 @@
 import type { LinkHelper, NodeAnswer, NodeInquiry } from '@skep/contracts';
 import { messageOf } from '@skep/base';
-import { type CopyEnd, type CopyPass, type CopyResult, copyBetweenNodes } from '@skep/helper-containers';
+import { type CopyEnd, type CopyPass, type CopyResult, copyBetweenNodes, type NodeCopy } from '@skep/helper-containers';
 import { Interruption } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';
@@ -31,11 +31,11 @@ export class MovePasses {
     });
     const staging = volumes.map((name) => stagingNameOf(operation, name));
     const canLink = [sourceNodeId, targetNodeId].every((id) => run.view.get('node', id)?.description?.linksHelpers);
-    const copy = {
+    const copy: NodeCopy = {
       source: endOf(sourceNodeId, volumes),
       target: endOf(targetNodeId, staging),
       link: canLink && !this.relayed.has(run) ? this.link.bind(this, run) : undefined,
-      onProgress: (doneBytes: number, totalBytes: number): void => {
+      onProgress: (doneBytes, totalBytes) => {
         run.reportActivity();
         if (pass.mode !== 'compare') run.report(doneBytes, totalBytes);
       },
