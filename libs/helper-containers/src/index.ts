@@ -12,8 +12,6 @@ export {
 } from './helper-spec.ts';
 export { type Helper, type HelperExit, type HelperOptions, runHelper, startHelper } from './helper-container.ts';
 export { createHelper, removeHelper } from './helper-creation.ts';
-/** @public */
-export { ATTRIBUTE_OPTIONS } from './copy-scripts.ts';
 export { exclusionOf, MARK_MARGIN_S, MEASURE_ROOM, NEW_MARK } from './copy-scripts.ts';
 export { COPY_FUNCTIONS, LIVE_CODES, MARKED_CODES } from './copy-rule.ts';
 export { type CopyEnd, type CopyPass, type CopyResult, copyBetweenNodes, type NodeCopy } from './node-copy.ts';

@@ -1,5 +1,5 @@
 // The program of the helper that watches a node's volumes during a backup.
-import { ATTRIBUTE_OPTIONS, MEASURE_ROOM, NEW_MARK } from '@skep/helper-containers';
+import { COPY_FUNCTIONS, MEASURE_ROOM, NEW_MARK } from '@skep/helper-containers';
 
 /** Ends the answer to each request. */
 export const ANSWER_END = 'skep-answered';
@@ -18,10 +18,10 @@ export type WatcherVerb = 'weigh' | 'mark' | 'compare' | 'renew' | 'copy' | 'tru
  *   if the file system has another clock than the node, and the mark one that is too close to another to show in a time.
  * - `renew` prints the bytes of the files that changed since the mark, or "failed". restic can take such a file for
  *   unchanged, if it was written while restic read it or through a mapped page. A new access time changes its ctime.
- * - `copy` makes the copies equal to the volumes, and prints rsync's exit code.
+ * - `copy` makes the copies equal to the volumes by their checksums, and prints rsync's exit code.
  */
 export const WATCHER_SCRIPT = `
-${MEASURE_ROOM}
+${MEASURE_ROOM}${COPY_FUNCTIONS}
 volumes=$1 writable=$2 copies=$3 notes=$4
 weigh() {
   for n; do
@@ -60,7 +60,7 @@ copy() {
   size=$(($(du -skc "$@" | tail -n 1 | cut -f 1) * 1024))
   measure "$copies"
   [ $size -le ${2 * COPIED_BYTES_MAX} ] && [ $size -le $room ] &&
-    rsync '${ATTRIBUTE_OPTIONS.join("' '")}' --checksum --delete-before "$@" "$copies/" >&2
+    update_copy "$copies" 0 /dev/null --delete-before "$@" >&2
   echo $?
 }
 while read -r request; do $request </dev/null; echo ${ANSWER_END}; done`;

@@ -6,7 +6,7 @@ import { identifyCopies } from '../copies/identify.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { completeInstallation, mustFitInstallation } from '../operations/installation.ts';
 import { startOperation } from '../operations/operation-records.ts';
-import type { OperationGroup, OperationRunner } from '../operations/operation-group.ts';
+import { allSettled, type OperationGroup, type OperationRunner } from '../operations/operation-group.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { type Labels, MOVE_STATE, type StagedVolume } from '../operations/operation-state.ts';
 import { isInPhase } from '../operations/phases.ts';
@@ -53,13 +53,11 @@ export class MoveRunner implements OperationRunner {
     const labels = await readLabels(run);
     await checkStoppable(run, 'refuse');
     // Each step waits for a container to start, so they run side by side.
-    const steps = [
+    const [sizes] = await allSettled([
       isStagingEmpty ? measureVolumes(run) : Promise.resolve([]),
       identifyCopies(run),
       createStaging(run).then(() => secureImages(run, run.operation.targetNodeId)),
-    ] as const;
-    await Promise.allSettled(steps);
-    const [sizes] = await Promise.all(steps);
+    ]);
     const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
     await withFreeSpace(run, neededBytes, async () => {
       await run.save({ phase: 'copying', parameters: MOVE_STATE.write({ labels }) });
