@@ -3,8 +3,8 @@
 export const CACHE_PATH = '/cache';
 /** Where a volume's files are in its snapshots, on whichever node they were taken. */
 export const DATA_PATH = '/data';
-/** A line on stderr, with the bytes that restic has read and written so far. */
-export const TRAFFIC_LINE = /^skep-traffic (\d+) (\d+)$/;
+/** A line on stderr, with the bytes that restic has read and written so far. It has none while no restic runs. */
+export const TRAFFIC_LINE = /^skep-traffic (\d*) (\d*)$/;
 /** A line on stdout: restic has opened and locked the repository, and waits for a line on stdin. */
 export const READY_LINE = 'skep-ready';
 
@@ -16,10 +16,11 @@ export const WRAPPER_SCRIPT = `
 room=$(($(stat -f -c '%a * %S' ${CACHE_PATH} || echo 0)))
 [ $room -lt ${256 * 1024 ** 2} ] || export RESTIC_CACHE_DIR=${CACHE_PATH}
 while sleep 0.5; do
+  input= output=
   for process in /proc/[0-9]*; do
-    read -r name <$process/comm && [ "$name" = restic ] && { read -r _ input; read -r _ output; } <$process/io &&
-      echo "skep-traffic $input $output" >&3
+    read -r name <$process/comm && [ "$name" = restic ] && { read -r _ input; read -r _ output; } <$process/io
   done
+  echo "skep-traffic $input $output" >&3
 done 3>&2 >/dev/null 2>&1 &
 exec "$@"`;
 

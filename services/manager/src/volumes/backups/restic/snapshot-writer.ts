@@ -105,15 +105,23 @@ export class SnapshotWriter {
   }
 
   private async saveAtGate(source: string[], options: SaveOptions, call: ResticCall, gate: Gate): Promise<Draft> {
-    let hasWaited = false;
+    const seen = { isReady: false, isOpen: false, isEarly: false };
     const draft = await this.save(source, options, {
       ...call,
       command: ['sh', '-c', GATED_SCRIPT, 'sh', this.context.random.objectId()],
-      feed: (stdin) => gate.opened.then(() => void stdin.write('\n')),
+      feed: async (stdin) => {
+        await gate.opened;
+        seen.isOpen = true;
+        stdin.write('\n');
+      },
       onLine: (line) => {
-        hasWaited ||= line === READY_LINE;
-        if (line === READY_LINE) gate.onReady();
-        else if (hasWaited && parseReadItem(line) === `${DATA_PATH}/`) gate.onRead();
+        if (line === READY_LINE) {
+          seen.isReady = true;
+          gate.onReady();
+        } else if (parseReadItem(line) === `${DATA_PATH}/`) {
+          seen.isEarly = !seen.isOpen;
+          gate.onRead();
+        }
       },
       retriesMax: FINAL_RETRIES_MAX,
       isUrgent: true,
@@ -121,7 +129,7 @@ export class SnapshotWriter {
       // The users must not wait for another program.
       throw error instanceof ResticFailure && error.isLocked ? new Interruption('the repository was locked') : error;
     });
-    if (hasWaited) return draft;
+    if (seen.isReady && !seen.isEarly) return draft;
     throw this.restic.failure(call, 'it read the files before their users were paused');
   }
 

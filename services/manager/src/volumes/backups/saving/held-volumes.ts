@@ -41,7 +41,6 @@ interface FinalPasses {
 export class HeldVolumes {
   private readonly group: OperationGroup;
   private readonly volumes: readonly HeldVolume[];
-  private readonly saved: readonly SavedVolume[];
   private gate = Promise.withResolvers<void>();
   private passes: readonly FinalPasses[] = [];
   private methodOf: (run: OperationRun) => BackupMethod = () => 'pause';
@@ -49,9 +48,8 @@ export class HeldVolumes {
 
   constructor(group: OperationGroup, volumes: readonly SavedVolume[]) {
     this.group = group;
-    this.saved = volumes;
     const small = new Set([...Map.groupBy(volumes, watcherOf).values()].flatMap(smallestOf));
-    this.volumes = volumes.map((one) => ({ ...one, isCopied: small.has(one), tags: [], isTrusted: false }));
+    this.volumes = volumes.map((one) => Object.assign(one, { isCopied: small.has(one), tags: [], isTrusted: false }));
   }
 
   /** Uploads the large volumes while their users run. */
@@ -106,7 +104,6 @@ export class HeldVolumes {
     });
     // The copies are deleted with their watcher, and restic would take a folder that is being emptied as it is.
     await askAbout(copied, 'true');
-    for (const [at, volume] of this.saved.entries()) volume.draft = this.volumes[at]?.draft;
   }
 
   /** Ends the restics that wait for a pause, and resolves when none runs any more. */
@@ -197,18 +194,11 @@ function askAbout(
   volumes: readonly HeldVolume[],
   verb: WatcherVerb,
 ): Promise<(readonly [readonly HeldVolume[], readonly string[]])[]> {
-  return allSettled(
-    [...Map.groupBy(volumes, watcherOf)].map(
-      async ([watcher, own]) =>
-        [
-          own,
-          await watcher.ask(
-            verb,
-            own.map(({ name }) => name),
-          ),
-        ] as const,
-    ),
-  );
+  const answers = [...Map.groupBy(volumes, watcherOf)].map(async ([watcher, own]) => {
+    const names = own.map(({ name }) => name);
+    return [own, await watcher.ask(verb, names)] as const;
+  });
+  return allSettled(answers);
 }
 
 /** As many of one node's volumes as it can compare with their copies in a moment. */
