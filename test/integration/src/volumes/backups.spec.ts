@@ -149,7 +149,8 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     // With so many files, restic reads the volume itself during the pause, and takes a while for the large one.
     await inside(
       'shop_web',
-      'trap "" HUP; cd /data; seq 5000 | xargs touch; truncate -s 700M large; (while [ -e large ]; do touch -c large; sleep 0.1; done) >/dev/null 2>&1 &',
+      'trap "" HUP; cd /data; seq 5000 | xargs touch; truncate -s 700M large; ' +
+        '(while [ -e large ]; do touch -c large; sleep 0.1; done) >/dev/null 2>&1 &',
     );
     await must('volume', 'backup', '--detach', 'shop_files');
     await until('the pause', async () => expect(await docker('ps', '-q', '-f', 'status=paused')).not.toBe(''));

@@ -12,8 +12,8 @@ class VirtualTimeout {
 }
 
 /**
- * Replaces what a leader reaches without a dependency: restic, the watcher of a backup's volumes, and the timers that limit helper containers. Call it
- * after `replaceGlobals`. Returns the way back.
+ * Replaces what a leader reaches without a dependency: restic, the watcher of a backup's volumes, and the timers that
+ * limit helper containers. Call it after `replaceGlobals`. Returns the way back.
  */
 export function replaceOutside(scheduler: SimScheduler, repository: FakeRestic): () => void {
   const outer = { setTimeout, clearTimeout };

@@ -1,6 +1,6 @@
 import type { OperationRun } from '../../local-volumes/operations/operation-run.ts';
 
-/** A command or a container mostly starts or ends within this time, and a restore waits for a dozen of them in a row. */
+/** Most commands and containers start or end within this time, and a restore waits for a dozen of them in a row. */
 const EAGER_MS = 3_000;
 const EAGER_SPEED_UP = 5;
 

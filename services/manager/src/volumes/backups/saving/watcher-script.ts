@@ -15,7 +15,7 @@ export type WatcherVerb = 'weigh' | 'mark' | 'compare' | 'renew' | 'copy' | 'tru
  * - `weigh` prints each volume's kibibytes, and the number of its files if it may be small.
  * - `mark` comes before restic reads a volume that is in use.
  * - `compare` prints "same" for each volume that has not changed since its mark. The list of files shows a change even
- *   if the file system has another clock than the node, and the mark one that is too close to another to show in a time.
+ *   if the file system has another clock than the node. The mark finds a write that is too close to the last to show.
  * - `renew` prints the bytes of the files that changed since the mark, or "failed". restic can take such a file for
  *   unchanged, if it was written while restic read it or through a mapped page. A new access time changes its ctime.
  * - `copy` makes the copies equal to the volumes by their checksums, and prints rsync's exit code.

@@ -159,7 +159,7 @@ export class OperationRun {
     progress.report(this.initial.id, { doneBytes, totalBytes });
   }
 
-  /** Reports the sum of several pieces of work, with these expected sizes. Returns the function that each reports to. */
+  /** Reports the sum of several pieces of work, with these expected sizes. Returns the function for each to call. */
   reportParts<Key>(sizes: ReadonlyMap<Key, number>): (key: Key, doneBytes: number, totalBytes?: number) => void {
     const [done, totals] = [new Map<Key, number>(), new Map(sizes)];
     const sumOf = (all: ReadonlyMap<Key, number>): number => [...all.values()].reduce((sum, bytes) => sum + bytes, 0);
