@@ -161,7 +161,7 @@ async function backUp(
       return {
         phase: 'tidying',
         parameters: BACKUP_STATE.write({ ...result, isUntagged: true, isUntidy: true }),
-        notes: [...created, ...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
+        notes: [...created, ...notes, ...others.map((volume) => `The volume "${volume}" was saved together with it.`)],
       };
     },
     (pin) => withOrigin(pin, sinceMs, draftOf(pin.id).takenAtMs),
@@ -193,13 +193,13 @@ function withOrigin(pin: VolumePin, repositorySinceMs: number, takenAtMs: number
   };
 }
 
-/** Tags the new snapshots and applies retention. What cannot be done now is left to RepositoryUpkeep. */
+/** Tags the new snapshots and applies retention. The rest, and what cannot be done now, is left to RepositoryUpkeep. */
 async function tidy(group: OperationGroup, turns: RepositoryTurns): Promise<void> {
   const { view, operation, context } = group.lead;
   const restic = resticOf(group.lead, operation.sourceNodeId);
   try {
     const due = BACKUP_STATE.read(operation).appliesRetention ? group.volumes : [];
-    const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
+    const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due, group.volumes.length);
     const untagged = findUntagged(snapshots, view.cluster()?.id ?? '');
     await group.save((run) => {
       const { snapshotId: snapshot } = BACKUP_STATE.read(run.operation);

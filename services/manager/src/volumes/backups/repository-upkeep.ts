@@ -31,7 +31,7 @@ const STATE_RUNS_MAX = 10;
 const ERROR_LENGTH_MAX = 2_000;
 const PRUNE_PERIOD_MS = 7 * 24 * 3_600_000;
 const SLEEP_MS_MAX = 60_000;
-/** How soon tidying is retried after the repository was found locked or in use. */
+/** How soon tidying that was put off goes on. After a failure or another program's lock, the wait grows from this. */
 const TIDY_RETRY_MS = 20_000;
 const TIDY_RETRY_MS_MAX = 10 * 60_000;
 const PRUNE_RETRY_MS = 10 * 60_000;
@@ -169,7 +169,9 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
       const isOwn = repositoryDirectoryOf(store.view.cluster()?.backups?.repository ?? '') !== undefined;
       const engine = pool.engines().find((one) => one.nodeId === nodeId) ?? (isOwn ? undefined : pool.engines()[0]);
       const due = pins.filter(({ backup }) => backup?.retentionDue === true).map(({ id }) => id);
-      if (engine === undefined || !(await this.tidy(engine, due, signal)).isComplete) {
+      const tidying = engine && (await this.tidy(engine, due, signal));
+      if (tidying?.isPutOff === true) continue;
+      if (tidying?.isComplete !== true) {
         this.tidyFailureCount += 1;
         this.notBeforeMs.tidy =
           clock.monotonicMs() + backOffMs(this.tidyFailureCount, TIDY_RETRY_MS, TIDY_RETRY_MS_MAX);
@@ -196,7 +198,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     } catch (error) {
       signal.throwIfAborted();
       this.dependencies.logger.warn('backup-repository-not-tidied', { error });
-      return { isComplete: false, snapshots: [] };
+      return { isComplete: false, isPutOff: false, snapshots: [] };
     }
   }
 

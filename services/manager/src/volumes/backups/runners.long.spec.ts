@@ -239,7 +239,7 @@ describe('a backup', () => {
     expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
   });
 
-  it("counts beside another program's backup, and is tagged by the next one", async () => {
+  it("counts beside another program's backup, and leaves earlier ones for the upkeep to tag", async () => {
     const world = aWorld();
     world.repository.lock = 'shared';
     await world.backUp().settle();
@@ -249,8 +249,8 @@ describe('a backup', () => {
     world.repository.lock = undefined;
     await world.backUp().finish();
     expect(world.operation.notes).not.toContainEqual(expect.stringContaining('Both IDs work'));
-    expect(world.backups('data')[0].formerId).toBe(id);
-    expect(world.repository.snapshots.map(({ tags }) => tags.includes('good'))).toEqual([true, true, true, true]);
+    expect(world.backups('data').map(({ formerId }) => formerId !== undefined)).toEqual([false, true]);
+    expect([world.backups('data')[0].id, world.pins[0].backup.untidy]).toEqual([id, true]);
   });
 
   it('says that its ID may change if its node is lost before it is tagged', async () => {

@@ -29,16 +29,23 @@ const CHANGES_AT_ONCE_MAX = { tagged: 20, forgotten: 500 };
 export interface Tidying {
   /** False if the repository was in use, or work is left. */
   readonly isComplete: boolean;
+  /** Only this cluster's other work, or the limit for one round, was in the way. */
+  readonly isPutOff: boolean;
   /** As they were after tagging. Empty if the repository was in use. */
   readonly snapshots: readonly RepositorySnapshot[];
 }
 
 /**
  * Tags the cluster's confirmed snapshots as good, and removes its unfinished ones. Applies the retention of the state
- * and of the `due` volumes, and removes the artifacts that nothing needs. Rejects with ResticFailure for anything but a
- * lock.
+ * and of the `due` volumes, and removes the artifacts that nothing needs. Each tag takes a run of restic, so a caller
+ * that somebody waits for gives `taggedMax`. Rejects with ResticFailure for anything but a lock.
  */
-export async function tidyRepository(context: LockContext, restic: Restic, due: readonly string[]): Promise<Tidying> {
+export async function tidyRepository(
+  context: LockContext,
+  restic: Restic,
+  due: readonly string[],
+  taggedMax: number = CHANGES_AT_ONCE_MAX.tagged,
+): Promise<Tidying> {
   const { store, turns } = context;
   const clusterId = store.view.cluster()?.id ?? '';
   // A backup or restore that begins meanwhile waits for one command at most.
@@ -46,10 +53,12 @@ export async function tidyRepository(context: LockContext, restic: Restic, due: 
     !turns.isWanted && unlessLocked(context, restic, () => restic.run({ purpose, command, isQuery: true }));
   const tidied = await turns.tryAlone(restic.options.signal, async (): Promise<Tidying> => {
     let snapshots = await restic.snapshots();
-    const untagged = findUntagged(snapshots, clusterId).slice(0, CHANGES_AT_ONCE_MAX.tagged);
+    // The newest go first, because users of plain restic ask for the latest that is tagged as good.
+    const untagged = findUntagged(oldestFirst(snapshots), clusterId).toReversed().slice(0, taggedMax);
     for (const { id, tags } of untagged) {
       const command = ['restic', 'tag', '--quiet', '--add', tags.join(','), id];
-      if (!(await change('mark snapshots as good', command))) return { isComplete: false, snapshots };
+      if (!(await change('mark snapshots as good', command)))
+        return { isComplete: false, isPutOff: turns.isWanted, snapshots };
     }
     // restic exits with 0 even if it could not change a snapshot.
     if (untagged.length > 0) snapshots = await restic.snapshots();
@@ -61,10 +70,12 @@ export async function tidyRepository(context: LockContext, restic: Restic, due: 
     const ids = unwanted.slice(0, CHANGES_AT_ONCE_MAX.forgotten);
     const isForgotten =
       ids.length === 0 || (await change('remove old snapshots', ['restic', 'forget', '--quiet', ...ids]));
-    const isComplete = isForgotten && ids.length === unwanted.length && findUntagged(snapshots, clusterId).length === 0;
-    return { isComplete, snapshots };
+    const left = findUntagged(snapshots, clusterId);
+    const isComplete = isForgotten && ids.length === unwanted.length && left.length === 0;
+    const hasFailed = left.some(({ id }) => untagged.some((one) => one.id === id)) || !(isForgotten || turns.isWanted);
+    return { isComplete, isPutOff: !isComplete && !hasFailed, snapshots };
   });
-  return tidied ?? { isComplete: false, snapshots: [] };
+  return tidied ?? { isComplete: false, isPutOff: true, snapshots: [] };
 }
 
 function expiredIn(

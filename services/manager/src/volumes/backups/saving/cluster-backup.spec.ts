@@ -53,7 +53,8 @@ function aWorld() {
   let count = 0;
   const random = { objectId: () => `run${(count += 1)}` };
   const context = { store, clock, pool, random, logger: silentLogger(), captureState: () => ({}) };
-  const upkeep = new RepositoryUpkeep(context, new RepositoryTurns());
+  const turns = new RepositoryTurns();
+  const upkeep = new RepositoryUpkeep(context, turns);
   const restorer = new ArtifactRestorer(context);
   const deploy = (digit, holders = [world.one, world.two]) => {
     for (const { tags } of holders) tags.set(keepNameOf(idOf(digit)), idOf(digit));
@@ -62,7 +63,7 @@ function aWorld() {
   deploy('a');
   return {
     ...world,
-    ...{ put, repository, run, dial, deploy },
+    ...{ put, repository, run, dial, deploy, turns, upkeep },
     backUp: async () => {
       await upkeep.runJob('', signal);
       await clock.advance(3_600_000);
@@ -98,6 +99,21 @@ describe('a backup of the cluster', () => {
       await world.backUp();
       expect(world.saved()).toBe(kept);
     }
+  });
+
+  it('is tagged as soon as other backups have ended, however long they went on', async () => {
+    const world = aWorld();
+    await world.backUpToFile();
+    await world.turns.share(signal, async () => {
+      for (let round = 0; round < 10; round += 1) {
+        await world.clock.advance(20_000);
+        await world.upkeep.runJob('', signal);
+      }
+    });
+    const isTagged = () => world.repository.snapshots.every(({ tags }) => tags.includes('good'));
+    expect(isTagged()).toBe(false);
+    await world.upkeep.runJob('', signal);
+    expect(isTagged()).toBe(true);
   });
 
   it("neither relies on another cluster's images nor removes them", async () => {
