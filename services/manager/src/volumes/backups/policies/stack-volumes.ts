@@ -110,7 +110,8 @@ function endVerifications(view: StoreView, pins: readonly VolumePin[], nowMs: nu
     operation?.verifies === true ? wholeOperation(view, operation) : [],
   );
   const ended = running.flatMap((found) => {
-    const operation = { ...found, cancelRequested: true, notes: ['It gave way to a backup. Verify again after that.'] };
+    const notes = [`The verification of ${found.volumes.join(', ')} gave way to a backup. Verify again after that.`];
+    const operation = { ...found, cancelRequested: true, notes };
     return pinsOf(view, found).map((stored) => {
       const pin = pins.find(({ id }) => id === stored.id) ?? stored;
       return withEndedOperation({ ...pin, operation }, { state: 'cancelled', error: '', needsCleanup: true }, nowMs);

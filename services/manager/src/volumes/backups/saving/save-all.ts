@@ -36,7 +36,7 @@ export async function saveAll(
   await group.eachInTurn(dumped, saveDump);
   try {
     if (parts.length > 0) {
-      await group.save({ phase: 'stopping' });
+      if (dumped.length > 0) await group.save({ phase: 'copying' });
       const stopped = await holdUsers(group, held, parts, partsOf(withMethod('stop')));
       await whilePaused(
         group,
@@ -102,11 +102,11 @@ async function holdUsers(
   }, stopping);
   try {
     const methodOf = (run: OperationRun): 'stop' | 'pause' => (stopping.includes(run) ? 'stop' : 'pause');
-    await takeStopTurn(
-      group,
-      (run) => (held.includes(run) ? methodOf(run) : undefined),
-      () => volumes.prepare(methodOf),
-    );
+    const prepare = async (): Promise<void> => {
+      await volumes.prepare(methodOf);
+      if (stopping.length > 0) await group.save({ phase: 'stopping' });
+    };
+    await takeStopTurn(group, (run) => (held.includes(run) ? methodOf(run) : undefined), prepare);
   } catch (error) {
     if (!(error instanceof UnsafeStop)) throw error;
     await group.save({ notes: [`The volume's users were paused instead of stopped. ${error.message}`] });
